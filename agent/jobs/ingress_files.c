@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The jobs by which meshd and the ingress talk. They share two files, and no socket, so that either works
- * while the other is down.
+ * Jobs that exchange data with the ingress. meshd and the ingress share two files instead of a socket, so
+ * each keeps working while the other is down.
  */
 #include "agent/jobs/ingress_files.h"
 
@@ -30,10 +30,9 @@ void job_relay_roster(
 }
 
 /*
- * Returns true if a socket listens at `address` and `port`. Tests by bind(), which unlike socket_table.h
- * works on every kernel. connect() would make the ingress log a connection from an unknown relay. With
- * SO_REUSEADDR only a listening socket makes bind() fail, and our socket does not block an ingress that is
- * starting.
+ * Returns true if a socket is listening on `address` and `port`. Uses bind(), because socket_table.h does not
+ * work on every kernel and connect() would make the ingress log an unknown relay. With SO_REUSEADDR, only a
+ * listening socket makes bind() fail, and our socket cannot block an ingress that is starting.
  */
 static bool has_listener(const struct address *address, uint16_t port)
 {

@@ -17,7 +17,7 @@ struct job_runner;
 /* Receives the result of a job, which is valid during the call. */
 typedef void job_done_fn(void *context, const struct job_result *result);
 
-/* Returns an idle runner, never NULL. The arguments are borrowed for its life. */
+/* Returns an idle runner, never NULL. The arguments must outlive it. */
 struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config);
 
 /* Frees the runner; NULL is allowed. Running jobs finish, without a callback. */

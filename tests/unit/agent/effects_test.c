@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How the core's effects reach the agent's modules, and their answers the core.
+ * Dispatch of the core's effects to the agent's modules, and of their results back to the core.
  */
 #include "tests/unit/support/unit.h"
 
@@ -31,7 +31,7 @@ static struct xfr_callbacks zones;
 static path_restored_fn *path_back;
 static job_done_fn *job_done;
 
-/* --- Stand-ins. The linker prefers them to the functions in the libraries. --- */
+/* --- Stubs, which override the library functions at link time --- */
 
 void agent_log(struct agent *agent, const struct event *event)
 {
@@ -224,7 +224,7 @@ static int setup(void **state)
 	return 0;
 }
 
-/* Also checks what is still carried out at the end. */
+/* Also checks which effects are still executed at shutdown. */
 static int teardown(void **state)
 {
 	queued_count = taken_count = 0;
@@ -236,7 +236,7 @@ static int teardown(void **state)
 	return uv_loop_close(&meshd.loop) | close_loop();
 }
 
-static void effects_keep_their_order_and_sends_to_one_session_are_joined(void **state)
+static void preserves_effect_order_and_coalesces_sends(void **state)
 {
 	emit(EFFECT_DIAL, 1, "");
 	emit(EFFECT_SEND, 1, "a");
@@ -249,7 +249,7 @@ static void effects_keep_their_order_and_sends_to_one_session_are_joined(void **
 	assert_calls("received 1; send 1 reply");
 }
 
-static void a_path_is_watched_until_the_other_machine_answers(void **state)
+static void watches_path_until_peer_responds(void **state)
 {
 	network.on_closed(network.context, 1, DISCONNECT_TIMEOUT);
 	path_back(&effects, NULL);
@@ -260,7 +260,7 @@ static void a_path_is_watched_until_the_other_machine_answers(void **state)
 	assert_calls("unwatch; closed 2; unwatch; closed 3; unwatch; opened 4");
 }
 
-static void the_core_is_woken_at_its_deadline(void **state)
+static void wakes_core_at_its_deadline(void **state)
 {
 	deadline_ms = agent_now().mono_ms + 100;
 	assert_string_equal(after_ms(0), "");
@@ -269,7 +269,7 @@ static void the_core_is_woken_at_its_deadline(void **state)
 	assert_string_equal(after_ms(100), "");
 }
 
-static void the_first_zone_opens_the_port(void **state)
+static void first_zone_starts_xfr_server(void **state)
 {
 	emit(EFFECT_ZONE, 0, "");
 	assert_string_equal(after_ms(0), "listen; zone failed: in use");
@@ -293,7 +293,7 @@ static void assert_logged_once(enum job_error error, unsigned rejected, enum eve
 	assert_calls(expected);
 }
 
-static void a_failing_job_is_logged_when_that_begins_and_ends(void **state)
+static void logs_job_failure_and_recovery_once(void **state)
 {
 	emit(EFFECT_JOB, 0, "");
 	assert_string_equal(after_ms(0), "job");
@@ -303,7 +303,7 @@ static void a_failing_job_is_logged_when_that_begins_and_ends(void **state)
 	assert_logged_once(JOB_OK, 1, EVENT_JOB_MALFORMED);
 }
 
-static void a_worker_finds_the_dynamic_address_of_the_moment(void **state)
+static void worker_sees_current_dynamic_address(void **state)
 {
 	struct settings *own = &meshd.config.settings;
 
@@ -322,7 +322,6 @@ static void a_worker_finds_the_dynamic_address_of_the_moment(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(effects_keep_their_order_and_sends_to_one_session_are_joined),
-        CASE(a_path_is_watched_until_the_other_machine_answers), CASE(the_core_is_woken_at_its_deadline),
-        CASE(the_first_zone_opens_the_port), CASE(a_failing_job_is_logged_when_that_begins_and_ends),
-        CASE(a_worker_finds_the_dynamic_address_of_the_moment))
+UNIT_MAIN(CASE(preserves_effect_order_and_coalesces_sends), CASE(watches_path_until_peer_responds),
+        CASE(wakes_core_at_its_deadline), CASE(first_zone_starts_xfr_server),
+        CASE(logs_job_failure_and_recovery_once), CASE(worker_sees_current_dynamic_address))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the host monitor tells the core and the log, on a machine that the test describes.
+ * The host monitor's reports and log events on a simulated machine.
  */
 #include "tests/unit/support/unit.h"
 
@@ -32,7 +32,7 @@ static struct machine {
 	bool is_key_readable;
 } machine;
 
-/* --- Stand-ins. The linker prefers them to the functions in the libraries. --- */
+/* --- Stubs, which override the library functions at link time --- */
 
 void agent_log(struct agent *agent, const struct event *event)
 {
@@ -136,7 +136,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void a_file_is_reloaded_once_it_has_stopped_changing(void **state)
+static void reloads_file_once_it_stops_changing(void **state)
 {
 	scratch_write(meshd.paths.etc, "friends", "a");
 	assert_poll("");
@@ -146,7 +146,7 @@ static void a_file_is_reloaded_once_it_has_stopped_changing(void **state)
 	assert_poll("");
 }
 
-static void sessions_follow_the_vpn_address(void **state)
+static void listener_and_sessions_track_vpn_address(void **state)
 {
 	const struct address own = config->vpn.address;
 
@@ -164,7 +164,7 @@ static void sessions_follow_the_vpn_address(void **state)
 	assert_false(reason_is_set(&reported.listen_error));
 }
 
-static void only_another_public_source_address_is_a_change(void **state)
+static void reports_address_change_only_for_different_public_source(void **state)
 {
 	config->public4 = public;
 	assert_poll("");
@@ -177,7 +177,7 @@ static void only_another_public_source_address_is_a_change(void **state)
 	assert_int_equal(reported.new_public_address.length, 0);
 }
 
-static void a_relay_and_a_home_watch_their_servers(void **state)
+static void relay_and_home_watch_local_listeners(void **state)
 {
 	machine.closed_port = 25;
 	assert_poll("");
@@ -192,7 +192,7 @@ static void a_relay_and_a_home_watch_their_servers(void **state)
 	assert_poll("server down");
 }
 
-static void public_addresses_are_passed_on_when_they_change(void **state)
+static void reports_public_addresses_on_change(void **state)
 {
 	static const struct friend friends[] = {
 	        {.key = {1}, .endpoint.address = {ADDRESS_V6_BYTES, {0xfd, [15] = 1}}},
@@ -213,7 +213,7 @@ static void public_addresses_are_passed_on_when_they_change(void **state)
 	assert_poll("");
 }
 
-static void a_full_disk_and_a_zone_that_is_not_taken_are_reported(void **state)
+static void reports_full_disk_and_unloaded_zone(void **state)
 {
 	machine.is_disk_full = true;
 	machine.pending_zone = "mx.test";
@@ -240,8 +240,8 @@ static void a_key_is_reloaded_once_it_is_readable(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_file_is_reloaded_once_it_has_stopped_changing), CASE(sessions_follow_the_vpn_address),
-        CASE(only_another_public_source_address_is_a_change), CASE(a_relay_and_a_home_watch_their_servers),
-        CASE(public_addresses_are_passed_on_when_they_change),
-        CASE(a_full_disk_and_a_zone_that_is_not_taken_are_reported),
-        CASE(a_failed_read_is_retried_but_a_syntax_error_is_not), CASE(a_key_is_reloaded_once_it_is_readable))
+UNIT_MAIN(CASE(reloads_file_once_it_stops_changing), CASE(listener_and_sessions_track_vpn_address),
+        CASE(reports_address_change_only_for_different_public_source),
+        CASE(relay_and_home_watch_local_listeners), CASE(reports_public_addresses_on_change),
+        CASE(reports_full_disk_and_unloaded_zone), CASE(a_failed_read_is_retried_but_a_syntax_error_is_not),
+        CASE(a_key_is_reloaded_once_it_is_readable))

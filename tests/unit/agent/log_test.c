@@ -12,7 +12,7 @@
 
 static const uint8_t zero_key[KEY_SIZE];
 
-static void an_event_is_one_line_with_fields(void **state)
+static void formats_event_as_one_line_with_fields(void **state)
 {
 	struct event_record record = event_record_of(
 	        &(struct event){.code = EVENT_ROUTE_ADDED, .domain = "luz.example", .member = zero_key});
@@ -23,7 +23,7 @@ static void an_event_is_one_line_with_fields(void **state)
 	assert_string_equal(line, "route added domain=luz.example key=aaaaaaaaaaaaaaaa");
 }
 
-static void foreign_text_cannot_forge_a_field_or_a_line(void **state)
+static void untrusted_text_cannot_forge_a_field_or_line(void **state)
 {
 	struct event_record record = event_record_of(&(struct event){.code = EVENT_PEER_DOWN,
 	        .domain = "x member=ana",
@@ -60,7 +60,7 @@ static struct context context_of_luz(void)
 	return (struct context){.settings = settings_copy(&settings), .now.mono_ms = 1000000};
 }
 
-/* Takes all events, and returns the line of the last; "" if there is none. */
+/* Drains all events and returns the last log line, or "". */
 static const char *last_line(struct context *ctx)
 {
 	static char line[LOG_LINE_SIZE];
@@ -71,7 +71,7 @@ static const char *last_line(struct context *ctx)
 	return line;
 }
 
-static void each_field_is_logged_with_the_operators_names(void **state)
+static void logs_all_fields_using_configured_member_names(void **state)
 {
 	struct context ctx = context_of_luz();
 
@@ -91,7 +91,7 @@ static void each_field_is_logged_with_the_operators_names(void **state)
 	context_fini(&ctx);
 }
 
-static void a_flood_silences_only_its_source_and_is_summed_up(void **state)
+static void suppresses_and_summarizes_floods_per_source(void **state)
 {
 	const uint8_t *const sources[] = {blocked.key, zero_key, friend.key};
 	struct context ctx = context_of_luz();
@@ -113,7 +113,7 @@ static void a_flood_silences_only_its_source_and_is_summed_up(void **state)
 	context_fini(&ctx);
 }
 
-static void only_the_journal_gets_the_priority_as_a_number(void **state)
+static void uses_numeric_priority_only_for_journal(void **state)
 {
 	int saved = dup(STDERR_FILENO), ends[2];
 	struct stat status;
@@ -133,7 +133,6 @@ static void only_the_journal_gets_the_priority_as_a_number(void **state)
 	assert_string_equal(text, "notice: started\n<5>started\n");
 }
 
-UNIT_MAIN(T(an_event_is_one_line_with_fields), T(foreign_text_cannot_forge_a_field_or_a_line),
-        T(every_code_has_a_text), T(each_field_is_logged_with_the_operators_names),
-        T(a_flood_silences_only_its_source_and_is_summed_up),
-        T(only_the_journal_gets_the_priority_as_a_number))
+UNIT_MAIN(T(formats_event_as_one_line_with_fields), T(untrusted_text_cannot_forge_a_field_or_line),
+        T(every_code_has_a_text), T(logs_all_fields_using_configured_member_names),
+        T(suppresses_and_summarizes_floods_per_source), T(uses_numeric_priority_only_for_journal))

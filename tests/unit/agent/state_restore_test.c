@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The saved state survives a run that ends, or whose disk is full, before it has written anything.
+ * Saved state must survive if meshd exits, or the disk is full, before the first flush.
  */
 #include "tests/unit/support/unit.h"
 
@@ -89,7 +89,7 @@ static int remove_directory(void **state)
 	return rmdir(agent.paths.var);
 }
 
-static void a_run_without_a_flush_leaves_the_file(void **state)
+static void keeps_old_file_if_never_flushed(void **state)
 {
 	(void)state;
 	start();
@@ -106,7 +106,7 @@ static void restored_entries_are_written_to_the_new_file(void **state)
 	assert_true(is_on_disk("old"));
 }
 
-static void changes_wait_until_the_disk_can_be_written(void **state)
+static void buffers_changes_until_disk_is_writable(void **state)
 {
 	(void)state;
 	assert_int_equal(mkdir(db_path(".new").text, 0700), 0); /* so that no file can be created there */
@@ -129,9 +129,9 @@ static void changes_wait_until_the_disk_can_be_written(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
-	        WITH_SAVED_ENTRY(a_run_without_a_flush_leaves_the_file),
+	        WITH_SAVED_ENTRY(keeps_old_file_if_never_flushed),
 	        WITH_SAVED_ENTRY(restored_entries_are_written_to_the_new_file),
-	        WITH_SAVED_ENTRY(changes_wait_until_the_disk_can_be_written),
+	        WITH_SAVED_ENTRY(buffers_changes_until_disk_is_writable),
 	};
 
 	if (argc > PREFIX_ARGUMENT) {

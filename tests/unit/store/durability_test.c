@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What store/ reports as written has been synced to disk, in an order that survives a power cut.
+ * Checks that store/ syncs data before reporting success, in an order that survives a power failure.
  *
- * This program's fsync() and fdatasync() take the place of the C library's, for LMDB too. They write down
- * what each call makes durable: a file's bytes, or a directory's names.
+ * This program overrides fsync() and fdatasync(), including for LMDB, to record what each call makes durable:
+ * file contents or directory entries.
  */
 #include "tests/unit/support/unit.h"
 
@@ -29,12 +29,12 @@ enum { SYNCS_MAX = 8 };
 static struct disk {
 	char root[32];
 	struct sync {
-		char name[NAME_MAX + 1]; /* of the file or directory at that time, without its parents */
+		char name[NAME_MAX + 1]; /* base name at the time of the sync */
 		off_t size;
-		char entries[NAME_MAX + 1]; /* of a directory, one after another */
+		char entries[NAME_MAX + 1]; /* directory entries, concatenated */
 	} syncs[SYNCS_MAX];
 	unsigned count;
-	unsigned failing; /* the number of the call that fails, from 1; 0: none */
+	unsigned failing; /* which call should fail, from 1; 0: none */
 } disk;
 
 static void list_entries(const char *path, char out[NAME_MAX + 1])
@@ -98,7 +98,7 @@ static int teardown(void **state)
 
 #define DISK_TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
-/* Forgets the calls so far, and makes the one with this number fail. */
+/* Clears the recorded calls and makes call `number` fail. */
 static void fail_sync(unsigned number)
 {
 	disk.count = 0;
@@ -114,7 +114,7 @@ static bool replace_file(const char *text)
 	return is_replaced;
 }
 
-static void a_file_is_synced_before_it_gets_its_name_and_the_directory_afterwards(void **state)
+static void syncs_file_before_rename_and_directory_after(void **state)
 {
 	(void)state;
 	assert_true(replace_file("text"));
@@ -157,7 +157,7 @@ static bool quarantine_a_message(void)
 	return is_committed;
 }
 
-/* The relay deletes its copy when the ingress has taken the message. More recipients cost no more syncs. */
+/* The relay deletes its copy once the ingress accepts the message. Extra recipients add no syncs. */
 static void quarantined_mail_is_on_disk_with_its_envelope(void **state)
 {
 	(void)state;
@@ -188,7 +188,7 @@ static void mail_that_cannot_be_synced_is_not_quarantined(void **state)
 	}
 }
 
-static void a_new_state_db_gets_its_name_only_when_it_is_synced(void **state)
+static void renames_new_state_db_only_after_sync(void **state)
 {
 	struct path path = path_join(disk.root, "state");
 	struct state_db *db = state_db_create(path.text);
@@ -207,7 +207,7 @@ static void a_new_state_db_gets_its_name_only_when_it_is_synced(void **state)
 	state_db_close(db);
 }
 
-static void a_change_of_the_state_db_is_repeated_until_it_is_synced(void **state)
+static void retries_state_db_change_until_synced(void **state)
 {
 	struct state_db *db = state_db_create(path_join(disk.root, "state").text);
 
@@ -223,9 +223,8 @@ static void a_change_of_the_state_db_is_repeated_until_it_is_synced(void **state
 	state_db_close(db);
 }
 
-UNIT_MAIN(DISK_TEST(a_file_is_synced_before_it_gets_its_name_and_the_directory_afterwards),
+UNIT_MAIN(DISK_TEST(syncs_file_before_rename_and_directory_after),
         DISK_TEST(a_file_that_cannot_be_synced_does_not_replace_the_old_one),
         DISK_TEST(quarantined_mail_is_on_disk_with_its_envelope),
         DISK_TEST(mail_that_cannot_be_synced_is_not_quarantined),
-        DISK_TEST(a_new_state_db_gets_its_name_only_when_it_is_synced),
-        DISK_TEST(a_change_of_the_state_db_is_repeated_until_it_is_synced))
+        DISK_TEST(renames_new_state_db_only_after_sync), DISK_TEST(retries_state_db_change_until_synced))

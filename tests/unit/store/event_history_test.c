@@ -57,7 +57,7 @@ static void expect_after(uint64_t number, size_t first, size_t last)
 	json_decref(events);
 }
 
-static void numbers_go_on_after_a_restart(void **state)
+static void numbering_continues_after_restart(void **state)
 {
 	(void)state;
 	add(3);
@@ -68,7 +68,7 @@ static void numbers_go_on_after_a_restart(void **state)
 	expect_after(5, 6, 5);
 }
 
-static void a_number_of_a_lost_history_selects_all(void **state)
+static void number_from_lost_history_selects_all_events(void **state)
 {
 	(void)state;
 	add(2);
@@ -88,7 +88,7 @@ static void memory_and_file_are_bounded(void **state)
 	expect_after(0, 2051, 4098);
 }
 
-static void damaged_lines_cost_no_other_event(void **state)
+static void skips_only_damaged_lines(void **state)
 {
 	FILE *out;
 
@@ -119,6 +119,7 @@ static void the_file_catches_up_when_it_can_be_written_again(void **state)
 
 #define HISTORY_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-UNIT_MAIN(HISTORY_TEST(numbers_go_on_after_a_restart), HISTORY_TEST(a_number_of_a_lost_history_selects_all),
-        HISTORY_TEST(memory_and_file_are_bounded), HISTORY_TEST(damaged_lines_cost_no_other_event),
+UNIT_MAIN(HISTORY_TEST(numbering_continues_after_restart),
+        HISTORY_TEST(number_from_lost_history_selects_all_events), HISTORY_TEST(memory_and_file_are_bounded),
+        HISTORY_TEST(skips_only_damaged_lines),
         HISTORY_TEST(the_file_catches_up_when_it_can_be_written_again))

@@ -61,7 +61,7 @@ static void replaces_a_file_or_leaves_nothing_behind(void **state)
 	assert_int_equal(rmdir(path), 0);
 }
 
-static void overwrites_a_file_only_within_the_blocks_that_it_has(void **state)
+static void overwrites_only_within_allocated_blocks(void **state)
 {
 	static char large[1 << 20];
 	char path[] = "/tmp/meshd-test-XXXXXX", *text;
@@ -82,4 +82,4 @@ static void overwrites_a_file_only_within_the_blocks_that_it_has(void **state)
 }
 
 UNIT_MAIN(T(drops_the_byte_order_mark_and_exposes_nul_bytes), T(refuses_a_huge_file_and_does_not_truncate_it),
-        T(replaces_a_file_or_leaves_nothing_behind), T(overwrites_a_file_only_within_the_blocks_that_it_has))
+        T(replaces_a_file_or_leaves_nothing_behind), T(overwrites_only_within_allocated_blocks))

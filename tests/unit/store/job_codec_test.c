@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Jobs as JSON: what is valid survives a round trip, and what is not is never "empty" or "fine".
+ * Job JSON: valid input survives a round trip, and invalid input is never mistaken for an empty or successful
+ * result.
  */
 #include "tests/unit/support/unit.h"
 
@@ -44,7 +45,7 @@ static const struct job_result *decode(enum job type, const char *text)
 	return &result;
 }
 
-static void every_job_is_found_by_its_name(void **state)
+static void finds_every_job_by_name(void **state)
 {
 	enum job found = JOBS;
 
@@ -139,7 +140,7 @@ static void malformed_requests_are_refused(void **state)
 	}
 }
 
-static void a_result_that_is_not_understood_is_an_error(void **state)
+static void malformed_result_is_an_error(void **state)
 {
 	static const struct sample samples[] = {
 	        {JOB_HOME_PROBE, ""},
@@ -169,7 +170,7 @@ static void a_result_that_is_not_understood_is_an_error(void **state)
 	assert_int_equal(decode(JOB_SOA_SERIAL, "{'soa_serial':4294967295}")->soa_serial, UINT32_MAX);
 }
 
-static void a_bad_mx_record_costs_its_domain_and_no_other(void **state)
+static void bad_mx_record_drops_only_its_domain(void **state)
 {
 	const struct job_result *result = decode(JOB_MX_LOOKUP,
 	        "{'answers':[" MX("a.test", "{'preference':1,'host':'x.test'},{'preference':'ten','host':'y."
@@ -183,7 +184,7 @@ static void a_bad_mx_record_costs_its_domain_and_no_other(void **state)
 	assert_string_equal(mx_result_find(&result->mx, "b.test")->records[0].host, ".");
 }
 
-static void a_reply_in_the_queue_needs_its_code(void **state)
+static void queue_entry_with_reply_requires_reply_code(void **state)
 {
 	const struct job_result *result = decode(JOB_QUEUE,
 	        "{'domains':[{'domain':'a.test','count':1,'kib':1,'oldest_s':1,'deferral':'reply'},"
@@ -194,7 +195,7 @@ static void a_reply_in_the_queue_needs_its_code(void **state)
 	assert_string_equal(result->queue.domains[0].domain, "b.test");
 }
 
-static void a_bad_recipient_costs_no_other(void **state)
+static void skips_only_the_bad_recipient(void **state)
 {
 	const struct job_result *result = decode(JOB_RECIPIENTS,
 	        "{'lists':[{'domain':'a.test','local_parts':['one','t w o','three']},"
@@ -207,7 +208,7 @@ static void a_bad_recipient_costs_no_other(void **state)
 	assert_string_equal(result->recipients.lists[1].local_parts, "");
 }
 
-static void a_pool_with_only_bad_servers_is_not_undelegated(void **state)
+static void pool_with_only_bad_servers_is_not_reported_as_undelegated(void **state)
 {
 	const struct job_result *result =
 	        decode(JOB_DELEGATION, "{'pools':[{'pool':'a.test','status':'delegated','servers':[{}]}]}");
@@ -225,7 +226,7 @@ static void a_reason_is_sanitized(void **state)
 	        "a??");
 }
 
-static void a_failure_stays_typed_and_text_never_becomes_one(void **state)
+static void keeps_failure_codes_distinct_from_text(void **state)
 {
 	const struct reason *reason =
 	        &decode(JOB_HOME_PROBE, "{'status':'ok','reason':{'failure':'no-route','subject':'a.test'}}")
@@ -239,9 +240,9 @@ static void a_failure_stays_typed_and_text_never_becomes_one(void **state)
 	assert_string_equal(codec_decode_reason(json("{'failure':'other'}"), "why").text, "why");
 }
 
-UNIT_MAIN(T(a_failure_stays_typed_and_text_never_becomes_one), T(every_job_is_found_by_its_name),
+UNIT_MAIN(T(keeps_failure_codes_distinct_from_text), T(finds_every_job_by_name),
         T(a_copy_of_a_request_encodes_to_the_same_text), T(requests_are_equal_only_if_all_fields_are),
-        T(malformed_requests_are_refused), T(a_result_that_is_not_understood_is_an_error),
-        T(a_bad_mx_record_costs_its_domain_and_no_other), T(a_reply_in_the_queue_needs_its_code),
-        T(a_bad_recipient_costs_no_other), T(a_pool_with_only_bad_servers_is_not_undelegated),
+        T(malformed_requests_are_refused), T(malformed_result_is_an_error),
+        T(bad_mx_record_drops_only_its_domain), T(queue_entry_with_reply_requires_reply_code),
+        T(skips_only_the_bad_recipient), T(pool_with_only_bad_servers_is_not_reported_as_undelegated),
         T(a_reason_is_sanitized))

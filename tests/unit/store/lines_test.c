@@ -32,7 +32,7 @@ static void the_last_field_takes_the_rest_of_a_long_line(void **state)
 	assert_true(field_is(line.fields[LINE_FIELDS_MAX - 1], "12 # 14"));
 }
 
-static void a_number_is_plain_decimal_and_within_its_bound(void **state)
+static void number_must_be_plain_decimal_and_in_range(void **state)
 {
 	static const char *const invalid[] = {"", "01", "-1", "+1", "1k", "18446744073709551616"};
 	uint64_t number;
@@ -47,7 +47,7 @@ static void a_number_is_plain_decimal_and_within_its_bound(void **state)
 		assert_false(field_number(text_bytes(invalid[i]), UINT64_MAX, &number));
 }
 
-static void hexadecimal_has_an_exact_length(void **state)
+static void hex_must_have_exact_length(void **state)
 {
 	uint8_t bytes[2];
 
@@ -59,4 +59,4 @@ static void hexadecimal_has_an_exact_length(void **state)
 }
 
 UNIT_MAIN(T(skips_blank_lines_and_comments_but_counts_them), T(the_last_field_takes_the_rest_of_a_long_line),
-        T(a_number_is_plain_decimal_and_within_its_bound), T(hexadecimal_has_an_exact_length))
+        T(number_must_be_plain_decimal_and_in_range), T(hex_must_have_exact_length))

@@ -57,7 +57,7 @@ static void runs_without_pidfd_open(void **state)
 	assert_string_equal(result.output, "MAIL\n");
 }
 
-static void passes_more_than_a_pipe_holds(void **state)
+static void handles_data_larger_than_pipe_buffer(void **state)
 {
 	enum { SIZE = 4 * 1024 * 1024 };
 	uint8_t *input = allocate(SIZE, 1);
@@ -68,7 +68,7 @@ static void passes_more_than_a_pipe_holds(void **state)
 	free(input);
 }
 
-static void a_failure_has_a_message(void **state)
+static void failure_sets_message(void **state)
 {
 	static const char *const cases[][2] = {
 	        {"echo out; printf '\\nfirst\\nsecond\\n' >&2; exit 3", "first"},
@@ -129,10 +129,10 @@ static void a_grandchild_does_not_outlive_the_child(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(runs_without_pidfd_open), T(passes_more_than_a_pipe_holds),
-	        T(a_failure_has_a_message), T(a_missing_program_is_not_started),
-	        T(the_environment_is_replaced), T(a_timeout_kills_the_whole_group),
-	        T(a_grandchild_does_not_outlive_the_child)};
+	const struct CMUnitTest tests[] = {T(runs_without_pidfd_open),
+	        T(handles_data_larger_than_pipe_buffer), T(failure_sets_message),
+	        T(a_missing_program_is_not_started), T(the_environment_is_replaced),
+	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child)};
 
 	return cmocka_run_group_tests(tests, deny_pidfd_open, NULL);
 }

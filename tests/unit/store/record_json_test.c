@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A record with each type of field: as JSON, copied and compared.
+ * JSON encoding, copying and comparison of a record with every field type.
  */
 #include "tests/unit/support/unit.h"
 
@@ -37,7 +37,7 @@ static const struct field fields[] = {
 };
 static const struct schema schema = {SCHEMA(struct sample, fields)};
 
-/* For each field, in JSON with ' for ": valid values that differ, and invalid ones. */
+/* Distinct valid values and invalid values for each field, as JSON with ' for ". */
 static const char *const values[ARRAY_COUNT(fields)][2] = {
         {"[0, 9]", "[-1, 10, '1', 1.5, null]"},
         {"[true, false]", "[1, null]"},
@@ -66,7 +66,7 @@ static json_t *parse(const char *text)
 	return value;
 }
 
-/* Returns a new object with `value` in one field, and the first valid value in each other. */
+/* Returns a new object with `value` in `field` and the first valid value in all other fields. */
 static json_t *object_with(size_t field, json_t *value)
 {
 	json_t *object = json_object();
@@ -80,7 +80,7 @@ static json_t *object_with(size_t field, json_t *value)
 	return object;
 }
 
-/* Takes `object`, and returns a copy of its record, which must give the same JSON again. */
+/* Decodes and releases `object`. Returns a copy of the record after checking that it encodes the same. */
 static struct sample round_trip(json_t *object)
 {
 	struct sample sample = {.number = 0}, copy;
@@ -96,7 +96,7 @@ static struct sample round_trip(json_t *object)
 	return copy;
 }
 
-static void each_valid_value_comes_back_and_counts_in_a_comparison(void **state)
+static void valid_values_round_trip_and_affect_equality(void **state)
 {
 	struct sample first = round_trip(object_with(SIZE_MAX, NULL));
 
@@ -157,5 +157,5 @@ static void each_invalid_value_is_quoted_and_leaves_the_record_empty(void **stat
 	}
 }
 
-UNIT_MAIN(T(each_valid_value_comes_back_and_counts_in_a_comparison), T(an_appended_field_may_be_missing),
+UNIT_MAIN(T(valid_values_round_trip_and_affect_equality), T(an_appended_field_may_be_missing),
         T(each_invalid_value_is_quoted_and_leaves_the_record_empty))

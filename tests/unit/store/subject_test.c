@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The Subject of a quarantined message, as it may be shown.
+ * Extracting a displayable Subject from a quarantined message.
  */
 #include "tests/unit/support/unit.h"
 
@@ -24,7 +24,7 @@ static const char *shown(const char *value)
 	return subject_of(message);
 }
 
-static void takes_the_first_subject_of_the_header_and_unfolds_it(void **state)
+static void extracts_and_unfolds_first_subject(void **state)
 {
 	(void)state;
 	assert_string_equal(
@@ -45,7 +45,7 @@ static void decodes_words_in_utf_8_and_latin_1(void **state)
 	        "?");
 }
 
-static void leaves_a_malformed_word_as_it_is(void **state)
+static void leaves_malformed_encoded_word_unchanged(void **state)
 {
 	static const char *const words[] = {
 	        "=?utf-8?B?*?=", "=?utf-8?X?a?=", "=?utf-8?Q?a", "=?utf-8?Q?a b?="};
@@ -55,7 +55,7 @@ static void leaves_a_malformed_word_as_it_is(void **state)
 		assert_string_equal(shown(words[i]), words[i]);
 }
 
-static void hides_what_could_command_a_terminal_or_turn_the_line(void **state)
+static void replaces_terminal_and_bidi_control_characters(void **state)
 {
 	static const char *const visible[] = {"a ~", "\xc2\xa0", "\xe0\xa0\x80", "\xed\x9f\xbf",
 	        "\xee\x80\x80", "\xf0\x90\x80\x80", "\xf4\x8f\xbf\xbf", "\xe2\x80\x8a", "\xe2\x80\x90",
@@ -73,7 +73,7 @@ static void hides_what_could_command_a_terminal_or_turn_the_line(void **state)
 	assert_string_equal(shown("\xc3z =?utf-8?Q?=0A?="), "?z ?");
 }
 
-static void cuts_a_long_subject_between_characters(void **state)
+static void truncates_long_subject_at_character_boundary(void **state)
 {
 	char value[2000] = "";
 
@@ -84,6 +84,6 @@ static void cuts_a_long_subject_between_characters(void **state)
 	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 2);
 }
 
-UNIT_MAIN(T(takes_the_first_subject_of_the_header_and_unfolds_it), T(decodes_words_in_utf_8_and_latin_1),
-        T(leaves_a_malformed_word_as_it_is), T(hides_what_could_command_a_terminal_or_turn_the_line),
-        T(cuts_a_long_subject_between_characters))
+UNIT_MAIN(T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
+        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
+        T(truncates_long_subject_at_character_boundary))

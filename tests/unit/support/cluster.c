@@ -19,7 +19,7 @@ enum { LINKS_MAX = 4096, STEP_MS = 500, SETTLE_S = 400 };
 
 struct cluster cluster;
 
-/* A connection. The side that accepts it calls it INCOMING plus its index. */
+/* A connection. Its session ID on the accepting side is INCOMING plus its index. */
 static struct link {
 	struct node *dialer, *listener;
 	uint32_t dialer_session;
@@ -201,7 +201,7 @@ static void answer_canary(
 	cluster.canary_count++;
 }
 
-/* Copies the survey that a test has set. By default, the server accepts all of the node's domains. */
+/* Copies the domain scan result set by the test. By default, the server accepts all local domains. */
 static void answer_survey(const struct node *node, struct ingress_status *report)
 {
 	if (report->domains != NULL) {

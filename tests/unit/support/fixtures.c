@@ -153,7 +153,7 @@ struct settings settings_of(const struct person *person)
 
 struct task_hooks node_hooks[JOBS];
 
-/* Stands in for the hook of a module that the test does not run. */
+/* Stub hook for modules that the test does not run. */
 static bool prepare_nothing(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)core;

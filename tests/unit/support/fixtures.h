@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fixtures for unit tests: persons with fixed keys who sign cards and beacons, and a node that receives them.
+ * Unit test fixtures: members with fixed keys that sign cards and beacons, and a node that receives them.
  */
 #pragma once
 
@@ -12,7 +12,7 @@
 struct person {
 	uint8_t secret[64];
 	uint8_t key[KEY_SIZE];
-	struct card card; /* the next card, but for the lists below */
+	struct card card; /* the next card, except for the lists below */
 	uint8_t friends[CARD_FRIENDS_MAX][KEY_SIZE];
 	unsigned friend_count;
 	uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE];
@@ -28,15 +28,15 @@ struct person {
  */
 void person_init(struct person *person, char initial, const char *name);
 
-/* Returns a new person whose key follows from `number`, which also makes its addresses. Free it. */
+/* Returns a new person whose key and addresses are derived from `number`. The caller frees it. */
 struct person *person_invent(unsigned number);
 
-/* These add to the lists of the next cards: of friends, of selected relays, and of served members. */
+/* Add a friend, selected relay or served member to future cards. */
 void persons_befriend(struct person *a, struct person *b);
 void person_select(struct person *person, const struct person *relay);
 void person_serve(struct person *person, const struct person *member);
 
-/* These sign a document with this seq, and offer it to `members`. After a card the table is updated. */
+/* Sign a document with `seq` and offer it to `members`. Sending a card also updates the table. */
 enum result person_send_card(
         struct person *person, uint64_t seq, struct members *members, struct context *ctx);
 enum result person_send_beacon(const struct person *person, uint64_t seq, const struct beacon *beacon,
@@ -45,10 +45,10 @@ enum result person_send_beacon(const struct person *person, uint64_t seq, const 
 /* Returns true if the effect starts a job of this type. */
 bool effect_is_job(const struct effect *effect, enum job type);
 
-/* The hooks of the scheduler that node_init() creates. A test fills in those of its module. */
+/* Scheduler hooks used by node_init(). Each test fills in the hooks for its module. */
 extern struct task_hooks node_hooks[JOBS];
 
-/* These set up and free the context and the member table of `self`. */
+/* Initialize and free the context and member table for `self`. */
 void node_init(
         struct context *ctx, struct members *members, struct person *self, const struct settings *settings);
 void node_fini(struct context *ctx, struct members *members);
@@ -59,8 +59,7 @@ uint64_t node_start_job(struct context *ctx, enum job type);
 /* Discards all queued effects, and returns how many of them were log events with this code. */
 unsigned count_events(struct context *ctx, enum event_code code);
 
-/* Returns settings with the person's friends and addresses. The next call for that initial overwrites them.
- */
+/* Returns settings with the person's friends and addresses, valid until the next call for that initial. */
 struct settings settings_of(const struct person *person);
 
 /* Returns KEY16.POOL for this key, in the first pool. */

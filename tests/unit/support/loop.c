@@ -7,7 +7,7 @@
 
 #include "proto/util/assert.h"
 
-/* Loopback delivers at once, so a few turns do all that there is to do. */
+/* Loopback delivery is immediate, so a few loop iterations are enough. */
 enum { TURNS = 8 };
 
 uv_loop_t loop;

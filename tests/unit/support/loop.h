@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A libuv loop with real sockets, whose time passes only when the test says so.
+ * A libuv loop with real sockets and a clock controlled by the test.
  */
 #pragma once
 
@@ -12,16 +12,16 @@
 extern uv_loop_t loop;
 
 /*
- * Advances the monotonic clock in one step. Then lets the loop handle its timers, and what loopback brings.
- * Which of the two comes first depends on the version of libuv.
+ * Advances the monotonic clock in one step, then runs timers and loopback I/O. Their order depends on the
+ * libuv version.
  */
 void pass_ms(unsigned duration_ms);
 
-/* Returns a non-blocking socket that listens at a free port of 127.0.0.1, and stores where. */
+/* Returns a non-blocking socket listening on a free port on 127.0.0.1 and stores the endpoint in `out`. */
 int listen_at_loopback(struct endpoint *out);
 
 /* Lets the loop finish, and closes it. Returns 0 unless a handle is still open. */
 int close_loop(void);
 
-/* Queues several connections at a listener, runs the loop once, and returns how many it has accepted. */
+/* Queues several connections on a listener, runs the loop once and returns how many were accepted. */
 unsigned count_accepted_in_one_turn(const struct sockaddr *listener, socklen_t size);

@@ -9,7 +9,7 @@ enum { CONNECTIONS_MAX = 4096 };
 struct host hosts[HOSTS_MAX];
 struct timestamp network_now;
 
-/* End 0 has dialled. A closed connection has no hosts. */
+/* hosts[0] is the dialer. Both hosts are NULL once the connection is closed. */
 static struct connection {
 	struct host *hosts[2];
 	uint32_t ids[2];

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A few whole cores on a network in memory, for the tests of sessions and gossip. Bytes arrive at once, and
- * only probes of the local MTA are answered. The simulator (tests/simulation) is the thorough version of
- * this.
+ * A few complete cores on an in-memory network, for session and gossip tests. There is no latency, and the
+ * only jobs answered are local MTA probes. See tests/simulation for a more thorough model.
  */
 #pragma once
 
@@ -16,13 +15,13 @@ struct host {
 	struct settings settings; /* host_start() fills them in; edit them, then call host_reload() */
 	struct friend friends[HOSTS_MAX];
 	struct core *core;            /* NULL while it is stopped */
-	bool publishes;               /* from its next start */
-	bool is_cut_off;              /* all that it sends or should receive is lost */
-	unsigned dials;               /* that it has made */
+	bool publishes;               /* takes effect at the next start */
+	bool is_cut_off;              /* all its traffic is dropped */
+	unsigned dials;               /* outgoing connection attempts */
 	int64_t sent_ms;              /* monotonic: when it last sent bytes */
-	unsigned events[EVENT_CODES]; /* that it has logged */
+	unsigned events[EVENT_CODES]; /* log event counts */
 
-	const struct mta_probe_result *mta;     /* the answer to JOB_MTA_PROBE; NULL: none comes */
+	const struct mta_probe_result *mta;     /* result of JOB_MTA_PROBE; NULL: never completes */
 	uint64_t mx_job_id;                     /* of its latest JOB_MX_LOOKUP */
 	struct effect persisted[PERSISTED_MAX]; /* the latest EFFECT_PERSIST for each name */
 };
@@ -34,7 +33,7 @@ extern struct timestamp network_now;
 int network_setup(void **state);
 int network_teardown(void **state);
 
-/* Makes two hosts name each other as friends. It takes effect at their next start. */
+/* Makes two hosts friends, effective at their next start. */
 void hosts_befriend(struct host *a, struct host *b);
 
 /* Starts a new core, with the state that earlier ones have persisted. */
@@ -49,7 +48,7 @@ void host_reload(struct host *host);
 /* Destroys the core, and closes its connections at the other ends. */
 void host_stop(struct host *host);
 
-/* Like host_stop(), after the host has told its peers. */
+/* Like host_stop(), but notifies peers first. */
 void host_shut_down(struct host *host);
 
 /* Lets `duration_ms` pass. Each core is woken exactly at its deadlines. */
@@ -61,5 +60,5 @@ struct member *host_entry(const struct host *host, const struct host *other);
 /* Returns the session of `host` with `other` if it is up, else NULL. */
 struct peer *host_session(const struct host *host, const struct host *other);
 
-/* Sends `message` over the session between two hosts, and carries out all that follows at once. */
+/* Sends `message` over the session between two hosts and executes all resulting effects. */
 void host_send(struct host *from, const struct host *to, const struct message *message);

@@ -10,7 +10,7 @@
 
 #define INCOMING_BIT 0x80000000u /* see core_opened() */
 
-enum { TICKS_MAX = 100 }; /* at one instant; more means that the core never comes to rest */
+enum { TICKS_MAX = 100 }; /* per instant; more means that the core is spinning */
 enum { LINKS = 3 };
 
 struct rig rig;
@@ -22,7 +22,7 @@ static struct link {
 	struct identity identity;
 	struct session session;
 	uint32_t id;                         /* 0: not connected */
-	struct buffer latest[MESSAGE_TYPES]; /* that ana has sent, encoded */
+	struct buffer latest[MESSAGE_TYPES]; /* last encoded message of each type from ana */
 } links[LINKS];
 
 static uint64_t last_seq;
@@ -240,7 +240,7 @@ static void receive_bytes(struct link *link, struct bytes bytes)
 	flush_link(link);
 }
 
-/* Carries out EFFECT_SEND or EFFECT_CLOSE. Nobody answers when ana dials. */
+/* Executes EFFECT_SEND or EFFECT_CLOSE. Outgoing dials are never answered. */
 static void pass_to_link(const struct effect *effect)
 {
 	for (struct link *link = links; link < links + LINKS; link++) {
@@ -389,7 +389,7 @@ int rig_teardown(void **state)
 	return 0;
 }
 
-/* --- actions and questions --- */
+/* --- actions and queries --- */
 
 void rig_send_card(struct person *person, const char *domains)
 {

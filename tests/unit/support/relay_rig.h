@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Test rig for proto/relay/ and proto/mta/: the real core of one member, ana, with a model that answers its
- * jobs and records its effects. The other members are only the far ends of its sessions.
+ * Test rig for proto/relay/ and proto/mta/: one real core (ana) with a model that answers its jobs and
+ * records its effects. Other members exist only as session peers.
  *
- * At the start luz and paz are ana's friends and select her as a relay. luz claims luz.test, whose MX names
- * luz. eva is a friend of luz only. No time has passed, and no job has been answered.
+ * Initially, luz and paz are ana's friends and select her as a relay. luz claims luz.test, whose MX points to
+ * luz. eva is a friend of luz only. No time has passed and no job has completed.
  */
 #pragma once
 
@@ -17,29 +17,29 @@
 
 enum { RIG_RECORDS_MAX = 4, RIG_QUEUED_MAX = 4, RIG_STORED_MAX = 64 };
 
-/* What ana's surroundings answer. Tests change it at will. */
+/* The simulated environment that determines job results. Tests may change it at any time. */
 struct rig_world {
-	struct mx_record mx[RIG_RECORDS_MAX]; /* of every domain but paz.test, whose MX always names paz */
+	struct mx_record mx[RIG_RECORDS_MAX]; /* for all domains except paz.test, which points to paz */
 	unsigned mx_count;
 	enum mx_lookup_status mx_status;
-	uint32_t size_limit;          /* that a good home announces */
+	uint32_t size_limit;          /* advertised by healthy homes */
 	enum home_status home_status; /* of every home */
-	uint16_t blocked_port;        /* no home is reachable at it */
+	uint16_t blocked_port;        /* homes on this port are unreachable */
 	struct queue_stats queued[RIG_QUEUED_MAX];
 	unsigned queued_count;
-	unsigned queue_rejected; /* entries of the queue listing that are not understood */
+	unsigned queue_rejected; /* malformed entries in the queue listing */
 	struct mta_probe_result mta;
 	struct exit_port_result exit_port;
 	struct exit_names_result exit_names;
 	struct queue_stats leaving;  /* deferred outbound mail; count 0: none */
 	const char *unlisted_domain; /* found in the maps by the next write; NULL: none */
 	struct next_hop unlisted_next_hop;
-	const char *local_parts; /* of each of ana's own domains; NULL: they can't be listed */
+	const char *local_parts; /* for each of ana's local domains; NULL: cannot be listed */
 	bool fails[JOBS];        /* jobs of this type fail */
 	bool hangs[JOBS];        /* jobs of this type are not answered */
 };
 
-/* What the core has done. */
+/* The core's recorded effects. */
 struct rig_record {
 	unsigned jobs[JOBS];             /* how many were started */
 	struct job_request latest[JOBS]; /* the request of the latest one */
@@ -65,7 +65,7 @@ int rig_setup(void **state);
 int rig_teardown(void **state);
 #define RIG_TEST(test) cmocka_unit_test_setup_teardown(test, rig_setup, rig_teardown)
 
-/* Lets `ms` pass, running the core now and at each deadline, and answering their jobs at once. */
+/* Advances the clock by `ms`, running the core now and at each deadline. Jobs complete immediately. */
 void rig_pass(int64_t ms);
 
 /* Lets many hours pass, running the core only once an hour. */
@@ -77,13 +77,13 @@ void rig_finish_job(enum job type);
 /* Applies `rig.settings`, and runs the core. */
 void rig_reload(void);
 
-/* Replaces the core by a new one, with what the old one has persisted. All sessions end. */
+/* Restarts the core from its persisted state. All sessions are closed. */
 void rig_restart(void);
 
-/* Gives ana a new card of `person`, with these domains (NULL: as before). No module runs yet. */
+/* Sends ana a new card from `person` with these domains (NULL: unchanged), without running any module. */
 void rig_send_card(struct person *person, const char *domains);
 
-/* Makes the MX a single record that names `person`, or else a host outside the pool. */
+/* Sets a single MX record pointing to `person` or, if NULL, to a host outside the pool. */
 void rig_set_mx(const struct person *person);
 
 /* Adds an MX record for `host`, or for the name of `person` in the pool. */
@@ -93,14 +93,14 @@ void rig_add_mx_member(uint16_t preference, const struct person *person);
 /* Sets how many messages are queued for `domain`. Returns the entry. */
 struct queue_stats *rig_queue(const char *domain, uint64_t messages);
 
-/* Opens a new session with `person`, or closes the one there is. */
+/* Open or close a session with `person`. */
 void rig_connect(const struct person *person);
 void rig_disconnect(const struct person *person);
 
 /* Sends `message` from `person` to ana. Opens a session first, if there is none. */
 void rig_receive(const struct person *person, const struct message *message);
 
-/* Sends REFRESH in that way. */
+/* Sends REFRESH with rig_receive(). */
 void rig_request_refresh(const struct person *person);
 
 /* Decodes the latest message of this type that was sent to `person`. Fails the test if there is none. */

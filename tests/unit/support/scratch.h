@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * For tests of the agent's modules: a temporary prefix, and a record of the calls that reach stand-ins.
+ * Helpers for agent tests: a temporary prefix directory and a log of calls to stubs.
  */
 #pragma once
 
 #include "store/paths.h"
 
-/* Creates an empty prefix, with the directories of the net "test" but for the relay's queue. */
+/* Creates a prefix with all directories for the network "test" except the relay's queue. */
 struct paths scratch_create(void);
 
-/* Writes a file, and creates the directories above it. */
+/* Writes a file, creating its parent directories. */
 void scratch_write(const char *directory, const char *name, const char *text);
 
-/* Deletes the prefix, and all in it. */
+/* Deletes the prefix recursively. */
 void scratch_destroy(const struct paths *paths);
 
 /* Records a call. */

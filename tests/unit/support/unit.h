@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * cmocka wants these before it. A test program is a list of functions whose names are sentences:
- * UNIT_MAIN(one, another).
+ * cmocka.h requires these headers first. A test program lists its tests with UNIT_MAIN(one, another).
  */
 #pragma once
 

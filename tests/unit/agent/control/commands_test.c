@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The commands of the control socket (agent/control/commands.c, json.c), on a working mesh (cluster.h).
- * The patterns are those of json_unpack(): they check that each field has its documented name and type.
+ * Control socket commands (agent/control/commands.c, json.c) on a healthy cluster (cluster.h). The
+ * json_unpack() patterns check each field's documented name and type.
  */
 #include "tests/unit/support/unit.h"
 
@@ -34,7 +34,7 @@ static void expect_error(const char *request, const char *expected)
 	assert_string_equal(code, expected);
 }
 
-static void each_malformed_request_has_an_error_code(void **state)
+static void malformed_requests_return_error_codes(void **state)
 {
 	(void)state;
 	expect_error("status", "bad_request");
@@ -48,7 +48,7 @@ static void each_malformed_request_has_an_error_code(void **state)
 	expect_error("{\"command\":\"why\",\"arguments\":[\"other.test\"]}", "unknown_domain");
 }
 
-static void status_has_a_diagnosis_as_codes_and_typed_fields(void **state)
+static void status_reports_diagnosis_as_codes_and_typed_fields(void **state)
 {
 	const char *health = "", *code = "", *stage = "", *handle = "";
 	int preference = 0;
@@ -68,7 +68,7 @@ static void status_has_a_diagnosis_as_codes_and_typed_fields(void **state)
 	assert_string_equal(handle, "ana");
 }
 
-static void find_gives_what_is_needed_to_add_a_friend(void **state)
+static void find_returns_fields_needed_to_add_a_friend(void **state)
 {
 	const char *key = "", *address = "";
 	int port = 0, is_friend = 1;
@@ -84,7 +84,7 @@ static void find_gives_what_is_needed_to_add_a_friend(void **state)
 	assert_false(is_friend);
 }
 
-static void a_relay_describes_its_routes_and_its_queue(void **state)
+static void relay_lists_routes_and_queue(void **state)
 {
 	const char *text = "";
 	int count = 0;
@@ -106,7 +106,7 @@ static void a_relay_describes_its_routes_and_its_queue(void **state)
 	assert_string_equal(text, "accepted");
 }
 
-static void status_sums_up_what_waits_and_what_was_kept(void **state)
+static void status_totals_queued_mail_and_delivered_backlog(void **state)
 {
 	static struct relay_count counts[] = {
 	        {.day = 1, .kept = 3}, {.day = 2, .kept = 4}, {.day = 2, .messages = 5}};
@@ -132,7 +132,7 @@ static void status_sums_up_what_waits_and_what_was_kept(void **state)
 	assert_int_equal(kept, 7);
 	assert_string_equal(keeper, "ana");
 	assert_int_equal(age_s, 120);
-	/* At the relay, that is a friend's mail. */
+	/* The relay does not count a friend's mail as its own. */
 	assert_int_equal(json_unpack(execute(EVA, "{\"command\":\"status\"}"), "{s:{s:{s:i}}}", "result",
 	                         "waiting", "messages", &waiting),
 	        0);
@@ -149,7 +149,7 @@ static int waiting_for_luz(void)
 	return waiting;
 }
 
-static void new_mail_waits_only_once_it_was_deferred_or_is_late(void **state)
+static void new_mail_counts_as_queued_only_if_deferred_or_late(void **state)
 {
 	struct queue_stats *at_ana = &cluster.nodes[ANA].queued, *at_eva = &cluster.nodes[EVA].queued;
 
@@ -164,9 +164,8 @@ static void new_mail_waits_only_once_it_was_deferred_or_is_late(void **state)
 	assert_int_equal(waiting_for_luz(), 3);
 }
 
-UNIT_MAIN(CLUSTER_TEST(new_mail_waits_only_once_it_was_deferred_or_is_late),
-        CLUSTER_TEST(status_sums_up_what_waits_and_what_was_kept),
-        CLUSTER_TEST(each_malformed_request_has_an_error_code),
-        CLUSTER_TEST(status_has_a_diagnosis_as_codes_and_typed_fields),
-        CLUSTER_TEST(find_gives_what_is_needed_to_add_a_friend),
-        CLUSTER_TEST(a_relay_describes_its_routes_and_its_queue))
+UNIT_MAIN(CLUSTER_TEST(new_mail_counts_as_queued_only_if_deferred_or_late),
+        CLUSTER_TEST(status_totals_queued_mail_and_delivered_backlog),
+        CLUSTER_TEST(malformed_requests_return_error_codes),
+        CLUSTER_TEST(status_reports_diagnosis_as_codes_and_typed_fields),
+        CLUSTER_TEST(find_returns_fields_needed_to_add_a_friend), CLUSTER_TEST(relay_lists_routes_and_queue))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the answers of the control socket say of a working mesh (cluster.h), and of one with faults
- * (doc/dev/control-protocol.md).
+ * Control socket responses (doc/dev/control-protocol.md) for healthy and failing clusters (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
@@ -31,7 +30,7 @@ static json_t *parse(const char *text)
 	return value;
 }
 
-/* An object may have more members than the pattern. "*" stands for any value, and "-" for none. */
+/* Extra object members are ignored. "*" matches any value, and "-" matches a missing one. */
 static bool matches(json_t *value, json_t *pattern)
 {
 	const char *name, *text = json_is_string(pattern) ? json_string_value(pattern) : "";
@@ -49,7 +48,7 @@ static bool matches(json_t *value, json_t *pattern)
 	return is_match && json_array_size(value) == json_array_size(pattern);
 }
 
-/* Takes the reference to `value`. */
+/* Steals the reference to `value`. */
 static void assert_matches(json_t *value, const char *expected)
 {
 	json_t *pattern = parse(expected);
@@ -75,7 +74,7 @@ static void expect(enum node_index node, const char *command, const char *argume
 	json_decref(request);
 }
 
-static void status_of_a_home_whose_mail_arrives(void **state)
+static void status_of_healthy_home(void **state)
 {
 	struct relay_count counts[4];
 	static const int ages[] = {7, 6, 0, -1};
@@ -122,7 +121,7 @@ static void status_of_a_home_whose_mail_arrives(void **state)
 	expect(LUZ, "check", "[]", "{'pending_tests': ['server', 'dns', 'relays']}");
 }
 
-static void status_has_the_details_of_each_fault(void **state)
+static void status_includes_details_of_each_problem(void **state)
 {
 	struct ingress_status *report = &cluster.nodes[LUZ].ingress.report;
 
@@ -158,7 +157,7 @@ static void status_has_the_details_of_each_fault(void **state)
 	expect(EVA, "why", "['luz.test']", "{'mx_error': {'reason': 'ns.luz.test: no answer'}}");
 }
 
-static void a_relay_and_publisher_lists_whom_it_serves(void **state)
+static void relay_and_publisher_lists_served_members(void **state)
 {
 	(void)state;
 	expect(ANA, "status", "[]",
@@ -183,7 +182,7 @@ static void a_relay_and_publisher_lists_whom_it_serves(void **state)
 	expect(ANA, "check-dnssec", "[]", "{'is_pending': true}");
 }
 
-static void a_member_has_its_card_and_its_place_in_the_mesh(void **state)
+static void member_includes_card_and_relationship_fields(void **state)
 {
 	(void)state;
 	expect(LUZ, "members", "[]", "[{}, {}, {}, {}]");
@@ -203,7 +202,7 @@ static void a_member_has_its_card_and_its_place_in_the_mesh(void **state)
 	expect(LUZ, "find", "['paz']", "[{'distance': 2, 'connected': false, 'serves_us': false}]");
 }
 
-static void the_queue_is_reported_at_the_relay_and_at_the_home(void **state)
+static void queue_is_reported_on_relay_and_home(void **state)
 {
 	struct queued_message message = {.id = "Q1",
 	        .arrival_s = 1800000020,
@@ -244,7 +243,7 @@ static void the_queue_is_reported_at_the_relay_and_at_the_home(void **state)
 	expect(EVA, "queue", "[]", "[{'oldest_age_s': 0, 'on_hold': true, 'reason': '-'}]");
 }
 
-static void the_relays_helpers_get_their_answers(void **state)
+static void answers_requests_from_relay_helpers(void **state)
 {
 	(void)state;
 	expect(EVA, "policy", "['00']", "{'verdict': 'disabled'}");
@@ -257,7 +256,7 @@ static void the_relays_helpers_get_their_answers(void **state)
 	expect(PAZ, "find", "['eva']", "[{'offers_exit': false}]");
 }
 
-static void a_log_entry_has_each_field_that_is_set(void **state)
+static void log_entry_includes_all_set_fields(void **state)
 {
 	struct event_record record = {.code = EVENT_SUPPRESSED,
 	        .suppressed = EVENT_PEER_UP,
@@ -280,7 +279,7 @@ static void a_log_entry_has_each_field_that_is_set(void **state)
 	        "{'line': 'started', 'suppressed': '-', 'count': '-', 'job': '-', 'address': '-'}");
 }
 
-static void findings_have_only_the_fields_that_they_set(void **state)
+static void findings_omit_unset_fields(void **state)
 {
 	(void)state;
 	cluster.world.has_one_name_server = true;
@@ -301,7 +300,7 @@ static void findings_have_only_the_fields_that_they_set(void **state)
 	expect(EVA, "routes", "[]", "[{'state': 'over_quota'}]");
 }
 
-/* Checks that each "age_s" within `value` lies within the time for which the cluster has run. */
+/* Checks that no "age_s" in `value` exceeds the cluster's uptime. */
 static void assert_ages(json_t *value)
 {
 	const char *name;
@@ -316,7 +315,7 @@ static void assert_ages(json_t *value)
 	}
 }
 
-static void no_age_is_older_than_the_start(void **state)
+static void ages_never_exceed_uptime(void **state)
 {
 	json_t *request = parse("{'command': 'status'}"), *response;
 
@@ -330,7 +329,7 @@ static void no_age_is_older_than_the_start(void **state)
 	json_decref(request);
 }
 
-static void a_member_without_a_pool_in_the_managed_vpn(void **state)
+static void reports_member_with_managed_vpn_and_no_pool(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
 
@@ -367,7 +366,7 @@ static void sign_pool(enum node_index node, struct job_result *result)
 		        .copy_count = 1};
 }
 
-static void a_signed_pool_has_its_records_and_its_days(void **state)
+static void signed_pool_reports_records_and_days_left(void **state)
 {
 	(void)state;
 	cluster.world.has_one_name_server = true;
@@ -408,7 +407,7 @@ static void answer_for_exits(enum node_index node, struct job_result *result)
 		job_result_fail(result, JOB_ERROR_SPAWN, text_reason("No memory"));
 }
 
-/* luz names eva, who offers to be an exit. Returns what luz's ingress reports. */
+/* Configures eva as luz's exit. Returns luz's smarthost status. */
 static struct smarthost_status *set_up_outbound(void)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -436,7 +435,7 @@ static void expect_outbound(const char *warnings, const char *expected)
 	expect(LUZ, "status", "[]", pattern);
 }
 
-static void outbound_mail_is_proven_only_by_a_message(void **state)
+static void outbound_is_verified_only_after_sending_a_message(void **state)
 {
 	struct smarthost_status *port;
 
@@ -489,7 +488,7 @@ static void outbound_alerts_are_resolved_only_by_new_evidence(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_CLEARED], 3);
 }
 
-static void each_part_of_outbound_mail_can_break_it(void **state)
+static void outbound_fails_if_any_component_fails(void **state)
 {
 	struct smarthost_status *port = set_up_outbound();
 
@@ -519,7 +518,7 @@ static void each_part_of_outbound_mail_can_break_it(void **state)
 	expect_outbound("outbound_incomplete/no_exit", "{'state': 'broken', 'exits': []}");
 }
 
-static void an_exits_report_can_outweigh_its_probe(void **state)
+static void exit_report_can_override_probe_result(void **state)
 {
 	(void)state;
 	set_up_outbound();
@@ -535,7 +534,7 @@ static void an_exits_report_can_outweigh_its_probe(void **state)
 	expect_outbound("exit_fails/port_blocked eva", "{'state': 'broken', 'exits': [{'state': 'broken'}]}");
 }
 
-static void one_exit_that_works_is_enough(void **state)
+static void one_working_exit_is_enough(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
 
@@ -546,13 +545,13 @@ static void one_exit_that_works_is_enough(void **state)
 	expect_outbound("outbound_incomplete/no_friend paz",
 	        "{'state': 'untested', 'exits': [{'state': 'proven'}, {'state': 'broken'}]}");
 
-	/* An exit whose address SPF was not asked about is not taken for listed. */
+	/* An exit that the SPF lookup did not cover is not assumed to be listed. */
 	luz->exits[1] = (struct exit_name){"ana"};
 	cluster_configure(LUZ);
 	expect_outbound("exit_fails/no_offer ana", "{'spf': [{'state': 'untested'}]}");
 }
 
-static void an_exit_is_probed_seldom_but_at_once_when_it_changes(void **state)
+static void probes_exit_rarely_but_immediately_after_a_change(void **state)
 {
 	(void)state;
 	set_up_outbound();
@@ -565,18 +564,15 @@ static void an_exit_is_probed_seldom_but_at_once_when_it_changes(void **state)
 	assert_true(exit_world.probes > 0);
 }
 
-UNIT_MAIN(CLUSTER_TEST(an_exits_report_can_outweigh_its_probe),
-        CLUSTER_TEST(outbound_mail_is_proven_only_by_a_message),
+UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
+        CLUSTER_TEST(outbound_is_verified_only_after_sending_a_message),
         CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
-        CLUSTER_TEST(each_part_of_outbound_mail_can_break_it), CLUSTER_TEST(one_exit_that_works_is_enough),
-        CLUSTER_TEST(an_exit_is_probed_seldom_but_at_once_when_it_changes),
-        CLUSTER_TEST(status_of_a_home_whose_mail_arrives), CLUSTER_TEST(status_has_the_details_of_each_fault),
-        CLUSTER_TEST(a_relay_and_publisher_lists_whom_it_serves),
-        CLUSTER_TEST(a_member_has_its_card_and_its_place_in_the_mesh),
-        CLUSTER_TEST(the_queue_is_reported_at_the_relay_and_at_the_home),
-        CLUSTER_TEST(the_relays_helpers_get_their_answers),
-        CLUSTER_TEST(a_log_entry_has_each_field_that_is_set),
-        CLUSTER_TEST(findings_have_only_the_fields_that_they_set),
-        CLUSTER_TEST(no_age_is_older_than_the_start),
-        CLUSTER_TEST(a_member_without_a_pool_in_the_managed_vpn),
-        CLUSTER_TEST(a_signed_pool_has_its_records_and_its_days))
+        CLUSTER_TEST(outbound_fails_if_any_component_fails), CLUSTER_TEST(one_working_exit_is_enough),
+        CLUSTER_TEST(probes_exit_rarely_but_immediately_after_a_change), CLUSTER_TEST(status_of_healthy_home),
+        CLUSTER_TEST(status_includes_details_of_each_problem),
+        CLUSTER_TEST(relay_and_publisher_lists_served_members),
+        CLUSTER_TEST(member_includes_card_and_relationship_fields),
+        CLUSTER_TEST(queue_is_reported_on_relay_and_home), CLUSTER_TEST(answers_requests_from_relay_helpers),
+        CLUSTER_TEST(log_entry_includes_all_set_fields), CLUSTER_TEST(findings_omit_unset_fields),
+        CLUSTER_TEST(ages_never_exceed_uptime), CLUSTER_TEST(reports_member_with_managed_vpn_and_no_pool),
+        CLUSTER_TEST(signed_pool_reports_records_and_days_left))

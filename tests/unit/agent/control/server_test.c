@@ -69,7 +69,7 @@ static bool is_closed(int fd)
 	return read(fd, &(char){0}, 1) == 0;
 }
 
-static void a_request_may_come_in_pieces_and_gets_one_line(void **state)
+static void fragmented_request_gets_one_line_response(void **state)
 {
 	int fd = connect_client();
 	char reply[256] = "";
@@ -83,7 +83,7 @@ static void a_request_may_come_in_pieces_and_gets_one_line(void **state)
 	assert_true(is_closed(fd));
 }
 
-static void there_are_32_clients_at_most_for_a_minute_each(void **state)
+static void limits_clients_to_32_and_one_minute_each(void **state)
 {
 	int first = connect_client();
 
@@ -101,7 +101,7 @@ static void there_are_32_clients_at_most_for_a_minute_each(void **state)
 	assert_false(is_closed(connect_client()));
 }
 
-static void the_socket_is_for_one_daemon_and_its_group(void **state)
+static void socket_is_exclusive_and_restricted_to_group(void **state)
 {
 	struct stat status;
 
@@ -132,7 +132,6 @@ static void a_flood_of_connections_does_not_stall_the_loop(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_request_may_come_in_pieces_and_gets_one_line),
-        CASE(there_are_32_clients_at_most_for_a_minute_each),
-        CASE(the_socket_is_for_one_daemon_and_its_group), CASE(a_user_with_many_clients_evicts_only_its_own),
+UNIT_MAIN(CASE(fragmented_request_gets_one_line_response), CASE(limits_clients_to_32_and_one_minute_each),
+        CASE(socket_is_exclusive_and_restricted_to_group), CASE(a_user_with_many_clients_evicts_only_its_own),
         CASE(a_flood_of_connections_does_not_stall_the_loop))

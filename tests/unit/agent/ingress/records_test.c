@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the ingress keeps on disk about messages, and counts for its status.
+ * The ingress quarantine, message log and counters.
  */
 #include "tests/unit/support/unit.h"
 
@@ -72,7 +72,7 @@ static void note_sender(void *context, const struct message_record *record)
 	called("<%s>", record->sender);
 }
 
-static void status_and_summary_follow_the_quarantine(void **state)
+static void status_and_summary_track_quarantine(void **state)
 {
 	int64_t now_s = time(NULL);
 	struct quarantine_summary summary;
@@ -96,12 +96,12 @@ static void status_and_summary_follow_the_quarantine(void **state)
 	assert_string_equal(summary.entries[0].subject, "año");
 
 	quarantine_delete(&ingress.paths, newest.id, EVICT_ALL);
-	ingress.quarantine_stamp++; /* the clock of the file system may not have ticked */
+	ingress.quarantine_stamp++; /* the file system timestamp may not have changed */
 	records_maintain(&ingress);
 	assert_true(status->quarantine_count == 10 && status->quarantine_newest_s == now_s - 2);
 }
 
-static void a_start_deletes_what_was_being_received(void **state)
+static void startup_deletes_partial_spool_files(void **state)
 {
 	struct message_record record = record_at(1, "");
 
@@ -112,7 +112,7 @@ static void a_start_deletes_what_was_being_received(void **state)
 	assert_int_equal(close(quarantine_open_spool(&ingress.paths, record.id)), 0);
 }
 
-static void mail_that_has_arrived_is_counted_by_relay_and_day_for_30_days(void **state)
+static void counts_mail_per_relay_and_day_for_30_days(void **state)
 {
 	int64_t now_s = time(NULL);
 
@@ -129,7 +129,7 @@ static void mail_that_has_arrived_is_counted_by_relay_and_day_for_30_days(void *
 	assert_true(status->counts[0].messages == 2 && status->counts[1].messages == 1);
 }
 
-static void the_log_keeps_any_sender_and_is_read_across_its_rotation(void **state)
+static void log_preserves_any_sender_and_survives_rotation(void **state)
 {
 	struct path path = path_join(ingress.paths.ingress, MESSAGE_LOG_FILE);
 
@@ -145,6 +145,5 @@ static void the_log_keeps_any_sender_and_is_read_across_its_rotation(void **stat
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(status_and_summary_follow_the_quarantine), CASE(a_start_deletes_what_was_being_received),
-        CASE(mail_that_has_arrived_is_counted_by_relay_and_day_for_30_days),
-        CASE(the_log_keeps_any_sender_and_is_read_across_its_rotation))
+UNIT_MAIN(CASE(status_and_summary_track_quarantine), CASE(startup_deletes_partial_spool_files),
+        CASE(counts_mail_per_relay_and_day_for_30_days), CASE(log_preserves_any_sender_and_survives_rotation))

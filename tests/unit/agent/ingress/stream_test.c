@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress' stream, on a connection over loopback.
+ * The ingress stream, tested over loopback.
  */
 #include "tests/unit/support/unit.h"
 
@@ -14,8 +14,8 @@ static void on_ready(void *owner, bool has_timed_out)
 {
 }
 
-/* The kernel leaves the mode of quick ACKs by itself, as soon as a connection looks like a dialogue. */
-static void each_read_that_waits_asks_for_a_quick_ack(void **state)
+/* The kernel clears TCP_QUICKACK as soon as a connection looks interactive. */
+static void sets_quickack_on_every_blocked_read(void **state)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	socklen_t size = sizeof address;
@@ -137,6 +137,6 @@ static void a_read_yields_during_a_flood_of_key_updates_and_loses_no_data(void *
 }
 
 #define TLS_CASE(test) cmocka_unit_test_setup_teardown(test, open_tls_stream, close_tls_stream)
-UNIT_MAIN(T(each_read_that_waits_asks_for_a_quick_ack),
+UNIT_MAIN(T(sets_quickack_on_every_blocked_read),
         TLS_CASE(a_handshake_yields_during_a_flood_of_hello_requests),
         TLS_CASE(a_read_yields_during_a_flood_of_key_updates_and_loses_no_data))

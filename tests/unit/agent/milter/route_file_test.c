@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How the milter reads its table.
+ * Parsing of the milter's route table.
  */
 #include "tests/unit/support/unit.h"
 
@@ -30,7 +30,7 @@ static bool is_listed(const char *local_part)
 	return route.is_listed;
 }
 
-static void a_domain_has_its_next_hop_and_quota(void **state)
+static void parses_next_hop_and_quota_state(void **state)
 {
 	(void)state;
 	assert_true(find("marta", "luz.test") && !route.is_over_quota);
@@ -40,7 +40,7 @@ static void a_domain_has_its_next_hop_and_quota(void **state)
 	assert_int_equal(route.size_limit, 10240000);
 }
 
-static void only_a_whole_line_is_a_route(void **state)
+static void route_requires_a_complete_line(void **state)
 {
 	(void)state;
 	assert_false(find("marta", "uz.test"));
@@ -58,11 +58,11 @@ static void a_listed_recipient_may_have_an_extension(void **state)
 	assert_false(is_listed("arta") || is_listed("a") || is_listed("pepe") || is_listed("+marta"));
 }
 
-static void without_a_file_there_is_no_route(void **state)
+static void missing_file_means_no_route(void **state)
 {
 	(void)state;
 	assert_false(route_file_find(&(struct paths){.var = "/nonexistent"}, "marta", "luz.test", &route));
 }
 
-UNIT_MAIN(T(a_domain_has_its_next_hop_and_quota), T(only_a_whole_line_is_a_route),
-        T(a_listed_recipient_may_have_an_extension), T(without_a_file_there_is_no_route))
+UNIT_MAIN(T(parses_next_hop_and_quota_state), T(route_requires_a_complete_line),
+        T(a_listed_recipient_may_have_an_extension), T(missing_file_means_no_route))

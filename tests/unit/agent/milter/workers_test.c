@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The milter's parent and workers, as real processes. tests/ingress/test_milter.py has them with mail.
+ * The milter's process pool, using real processes. tests/ingress/test_milter.py covers it with real mail.
  */
 #include "tests/unit/support/unit.h"
 
@@ -17,11 +17,11 @@
 
 enum { HOUR_MS = 3600 * 1000 };
 
-/* What a worker sends first. */
+/* The first message from a worker. */
 struct greeting {
 	pid_t pid;
-	unsigned forks; /* of its parent, with its own */
-	unsigned uses;  /* with this one */
+	unsigned forks; /* forks by the parent, including this worker */
+	unsigned uses;  /* connections served, including this one */
 };
 
 static struct sockaddr_un address;
@@ -73,7 +73,7 @@ static void kill_parent(void)
 	waitpid(parent, NULL, 0);
 }
 
-/* Returns a connection, or -1. `*greeting` is all zeroes if the connection is closed at once. */
+/* Returns a connection, or -1. `*greeting` is zeroed if the connection is closed immediately. */
 static int call(struct greeting *greeting)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -86,7 +86,7 @@ static int call(struct greeting *greeting)
 	return -1;
 }
 
-/* Calls until it is served. With one worker at most, that is once the parent has heard from it. */
+/* Reconnects until served. With a single worker, that happens once the parent sees it become idle or exit. */
 static struct greeting call_until_served(void)
 {
 	struct greeting greeting;
@@ -110,7 +110,7 @@ static void wait_until_reaped(pid_t pid)
 		poll(NULL, 0, 1);
 }
 
-static void a_worker_has_a_bounded_number_of_uses(void **state)
+static void worker_exits_after_max_uses(void **state)
 {
 	(void)state;
 	start(1, 3, HOUR_MS);
@@ -123,7 +123,7 @@ static void a_worker_has_a_bounded_number_of_uses(void **state)
 	kill_parent();
 }
 
-static void a_worker_has_one_connection_at_a_time(void **state)
+static void worker_serves_one_connection_at_a_time(void **state)
 {
 	struct greeting first, second, third;
 	int fds[3];
@@ -148,7 +148,7 @@ static void a_worker_has_one_connection_at_a_time(void **state)
 	kill_parent();
 }
 
-static void an_idle_worker_ends_but_a_busy_one_does_not(void **state)
+static void idle_timeout_spares_busy_worker(void **state)
 {
 	struct greeting busy, idle;
 	int fd;
@@ -164,7 +164,7 @@ static void an_idle_worker_ends_but_a_busy_one_does_not(void **state)
 	kill_parent();
 }
 
-static void a_killed_worker_ends_only_its_own_connection(void **state)
+static void killing_a_worker_drops_only_its_connection(void **state)
 {
 	struct greeting killed, other;
 	int killed_fd, other_fd;
@@ -183,7 +183,7 @@ static void a_killed_worker_ends_only_its_own_connection(void **state)
 	kill_parent();
 }
 
-static void a_worker_outlives_its_parent_but_keeps_no_listener(void **state)
+static void worker_outlives_parent_without_holding_listener(void **state)
 {
 	struct greeting greeting;
 	int fd;
@@ -197,6 +197,6 @@ static void a_worker_outlives_its_parent_but_keeps_no_listener(void **state)
 	close(fd);
 }
 
-UNIT_MAIN(T(a_worker_has_a_bounded_number_of_uses), T(a_worker_has_one_connection_at_a_time),
-        T(an_idle_worker_ends_but_a_busy_one_does_not), T(a_killed_worker_ends_only_its_own_connection),
-        T(a_worker_outlives_its_parent_but_keeps_no_listener))
+UNIT_MAIN(T(worker_exits_after_max_uses), T(worker_serves_one_connection_at_a_time),
+        T(idle_timeout_spares_busy_worker), T(killing_a_worker_drops_only_its_connection),
+        T(worker_outlives_parent_without_holding_listener))

@@ -14,7 +14,7 @@ static bool admit(struct accept_limit *limit, int64_t now_ms, uint8_t host)
 	        limit, now_ms, &(struct address){ADDRESS_V4_BYTES, {10, 66, 0, host}});
 }
 
-static void a_source_has_a_burst_and_then_a_rate(void **state)
+static void allows_burst_then_limits_rate_per_source(void **state)
 {
 	struct accept_limit limit = {.source_count = 0};
 
@@ -38,7 +38,7 @@ static void many_sources_do_not_reset_a_busy_one(void **state)
 	assert_false(admit(&limit, NOW_MS, 0));
 }
 
-static void all_sources_share_a_rate(void **state)
+static void applies_global_rate_limit(void **state)
 {
 	struct accept_limit limit = {.source_count = 0};
 
@@ -49,5 +49,5 @@ static void all_sources_share_a_rate(void **state)
 	assert_true(accept_limit_admit_any(&limit, NOW_MS + ACCEPT_ANY_INTERVAL_MS));
 }
 
-UNIT_MAIN(T(a_source_has_a_burst_and_then_a_rate), T(many_sources_do_not_reset_a_busy_one),
-        T(all_sources_share_a_rate))
+UNIT_MAIN(T(allows_burst_then_limits_rate_per_source), T(many_sources_do_not_reset_a_busy_one),
+        T(applies_global_rate_limit))

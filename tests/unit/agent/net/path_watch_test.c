@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The path watch, at loopback.
+ * The path watch, tested over loopback.
  */
 #include "tests/unit/support/unit.h"
 
@@ -78,7 +78,7 @@ static void a_watch_ends_when_its_dial_is_answered_or_after_a_minute(void **stat
 	assert_calls("");
 }
 
-static void a_round_has_sixteen_attempts(void **state)
+static void limits_round_to_sixteen_attempts(void **state)
 {
 	(void)state;
 	for (uint8_t number = 11; number <= 27; number++)
@@ -91,4 +91,5 @@ static void a_round_has_sixteen_attempts(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(any_answer_is_reported_once_and_ends_the_watch),
-        CASE(a_watch_ends_when_its_dial_is_answered_or_after_a_minute), CASE(a_round_has_sixteen_attempts))
+        CASE(a_watch_ends_when_its_dial_is_answered_or_after_a_minute),
+        CASE(limits_round_to_sixteen_attempts))

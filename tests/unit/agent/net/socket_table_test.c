@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The kernel's answers about a connection at loopback.
+ * Socket table queries for a loopback connection.
  */
 #include "tests/unit/support/unit.h"
 
@@ -10,7 +10,7 @@
 #include "agent/net/socket_table.h"
 #include "tests/unit/support/loop.h"
 
-static void a_connection_is_told_from_a_listener(void **state)
+static void distinguishes_connection_from_listener(void **state)
 {
 	struct endpoint server, client;
 	struct sockaddr_storage address;
@@ -34,4 +34,4 @@ static void a_connection_is_told_from_a_listener(void **state)
 	assert_int_equal(dup(listener), next_fd); /* no descriptor was left open */
 }
 
-UNIT_MAIN(T(a_connection_is_told_from_a_listener))
+UNIT_MAIN(T(distinguishes_connection_from_listener))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The TCP connections of sessions, and the watch for a path that comes back. They run on a real loop and on
- * free ports of loopback. The test sets the time.
+ * The peer transport and path watch, on a real event loop with loopback sockets and a fake clock.
  */
 #include "tests/unit/support/unit.h"
 
@@ -27,7 +26,7 @@ static struct rig {
 	struct transport *transport;
 	struct path_watch *watch;
 	int listener_fd;
-	struct endpoint listener; /* of the peer, at 127.0.0.1 */
+	struct endpoint listener; /* the peer's, on 127.0.0.1 */
 	unsigned opened, closed, paths_back;
 	uint32_t id;
 	struct endpoint remote;
@@ -68,7 +67,7 @@ static void on_path_back(void *context, const struct address *address)
 	rig.remote.address = *address;
 }
 
-/* Returns a socket at a free port of `address`, and that endpoint. */
+/* Returns a socket bound to a free port on `address` and stores the endpoint in `local`. */
 static int bound_socket(const struct address *address, struct endpoint *local)
 {
 	struct sockaddr_storage name;
@@ -104,7 +103,7 @@ static int call(const struct endpoint *to)
 	return fd;
 }
 
-/* Returns the peer's end of a connection that has come from the second address. */
+/* Accepts a connection from `second` and returns the peer's socket. */
 static int answer(void)
 {
 	struct sockaddr_storage name;
@@ -136,7 +135,7 @@ static void peer_sends(int fd, const char *text)
 	pass_ms(0);
 }
 
-/* Returns what the peer gets next; "" at the end of the stream. */
+/* Returns the next data that the peer receives, or "" at EOF. */
 static const char *peer_gets(int fd)
 {
 	static char text[16];
@@ -160,7 +159,7 @@ static int set_up(void **state)
 	return listen(rig.listener_fd, 8);
 }
 
-/* Fails if a handle is left open, or if a callback comes after the end. */
+/* Fails if a handle is left open or a callback runs after destruction. */
 static int tear_down(void **state)
 {
 	unsigned callbacks = rig.closed + rig.paths_back;
@@ -173,7 +172,7 @@ static int tear_down(void **state)
 	return uv_loop_close(&loop) != 0 || rig.closed + rig.paths_back != callbacks;
 }
 
-static void a_dialled_connection_carries_bytes_until_the_peer_closes_it(void **state)
+static void outgoing_connection_transfers_data_until_peer_closes(void **state)
 {
 	int fd = dial();
 
@@ -190,7 +189,7 @@ static void a_dialled_connection_carries_bytes_until_the_peer_closes_it(void **s
 	assert_true(rig.closed == 1 && rig.cause == DISCONNECT_CLOSED);
 }
 
-static void a_dial_that_fails_says_why_but_only_from_the_loop(void **state)
+static void reports_dial_failure_asynchronously(void **state)
 {
 	struct endpoint nobody = free_endpoint(&third);
 
@@ -217,7 +216,7 @@ static void a_dial_that_fails_says_why_but_only_from_the_loop(void **state)
 	assert_true(!uv_loop_alive(&loop) && rig.closed == 3 && rig.opened == 0);
 }
 
-static void closing_sends_the_last_bytes_and_ends_the_callbacks(void **state)
+static void close_flushes_data_and_stops_callbacks(void **state)
 {
 	int fd = dial();
 
@@ -235,7 +234,7 @@ static void closing_sends_the_last_bytes_and_ends_the_callbacks(void **state)
 	close(fd);
 }
 
-static void a_peer_that_does_not_read_is_dropped_and_frees_its_share(void **state)
+static void drops_stalled_peer_and_frees_its_buffer_share(void **state)
 {
 	enum { PIECE = 64 * 1024 };
 
@@ -254,7 +253,7 @@ static void a_peer_that_does_not_read_is_dropped_and_frees_its_share(void **stat
 	}
 }
 
-static void a_peer_that_costs_too_much_is_not_read_for_a_while(void **state)
+static void pauses_reading_from_peer_over_cpu_budget(void **state)
 {
 	int fd = dial();
 
@@ -273,7 +272,7 @@ static void a_peer_that_costs_too_much_is_not_read_for_a_while(void **state)
 	close(fd);
 }
 
-static void it_listens_at_one_place_and_numbers_the_callers(void **state)
+static void listens_on_one_endpoint_and_assigns_incoming_ids(void **state)
 {
 	struct endpoint here = free_endpoint(&second),
 	                there = {{ADDRESS_V4_BYTES, {127, 0, 0, 4}}, here.port};
@@ -299,7 +298,7 @@ static void it_listens_at_one_place_and_numbers_the_callers(void **state)
 	close(fds[1]);
 }
 
-static void a_watch_reports_once_that_a_host_accepts_or_refuses(void **state)
+static void watch_reports_accept_or_reset_once(void **state)
 {
 	struct endpoint nobody = free_endpoint(&third);
 
@@ -347,11 +346,9 @@ static void many_watches_take_turns(void **state)
 }
 
 #define RIGGED(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-UNIT_MAIN(RIGGED(a_dialled_connection_carries_bytes_until_the_peer_closes_it),
-        RIGGED(a_dial_that_fails_says_why_but_only_from_the_loop),
-        RIGGED(closing_sends_the_last_bytes_and_ends_the_callbacks),
-        RIGGED(a_peer_that_does_not_read_is_dropped_and_frees_its_share),
-        RIGGED(a_peer_that_costs_too_much_is_not_read_for_a_while),
-        RIGGED(it_listens_at_one_place_and_numbers_the_callers),
-        RIGGED(a_watch_reports_once_that_a_host_accepts_or_refuses),
+UNIT_MAIN(RIGGED(outgoing_connection_transfers_data_until_peer_closes),
+        RIGGED(reports_dial_failure_asynchronously), RIGGED(close_flushes_data_and_stops_callbacks),
+        RIGGED(drops_stalled_peer_and_frees_its_buffer_share),
+        RIGGED(pauses_reading_from_peer_over_cpu_budget),
+        RIGGED(listens_on_one_endpoint_and_assigns_incoming_ids), RIGGED(watch_reports_accept_or_reset_once),
         RIGGED(a_watch_ends_when_it_is_stopped_or_after_a_minute), RIGGED(many_watches_take_turns))

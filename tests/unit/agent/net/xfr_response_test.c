@@ -92,7 +92,7 @@ static struct response ask(const char *name, ldns_rr_type type, bool is_tcp)
 	return response;
 }
 
-static void a_bad_record_does_not_stop_the_zone(void **state)
+static void skips_bad_record_and_serves_the_rest(void **state)
 {
 	const struct address address = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
 	struct zone_record records[] = {
@@ -109,7 +109,7 @@ static void a_bad_record_does_not_stop_the_zone(void **state)
 }
 
 /* 200 of these records would not fit into one message. */
-static void a_transfer_of_large_records_has_several_messages(void **state)
+static void splits_large_transfer_into_several_messages(void **state)
 {
 	enum { COUNT = 300 };
 	struct zone_record *records = allocate(COUNT, sizeof *records);
@@ -134,7 +134,7 @@ static void a_transfer_of_large_records_has_several_messages(void **state)
 	assert_int_equal(ask("pool.test", LDNS_RR_TYPE_IXFR, false).record_count, 1);
 }
 
-static void all_else_is_refused(void **state)
+static void refuses_other_queries(void **state)
 {
 	(void)state;
 	set_zone(NULL, 0);
@@ -174,6 +174,6 @@ static void repeated_tsig_records_leak_no_memory(void **state)
 }
 
 #define ZONE_TEST(test) cmocka_unit_test_teardown(test, free_zone)
-UNIT_MAIN(ZONE_TEST(a_bad_record_does_not_stop_the_zone),
-        ZONE_TEST(a_transfer_of_large_records_has_several_messages), ZONE_TEST(all_else_is_refused),
+UNIT_MAIN(ZONE_TEST(skips_bad_record_and_serves_the_rest),
+        ZONE_TEST(splits_large_transfer_into_several_messages), ZONE_TEST(refuses_other_queries),
         T(repeated_tsig_records_leak_no_memory))

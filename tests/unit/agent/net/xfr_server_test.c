@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The hidden primary, on a real loop. The test plays the secondary and the workers, and sets the time. The
- * linker's --wrap gives it the jobs, and replaces the privileged ports by free ones.
+ * The hidden primary on a real event loop with a fake clock. The test acts as the secondary and the workers.
+ * It uses the linker's --wrap to intercept jobs and replace privileged ports with free ones.
  */
 #include "tests/unit/support/unit.h"
 
@@ -21,9 +21,9 @@ enum { CONNECTIONS_MAX = 64, TICK_MS = 2000, MINUTE_TICKS = 30, JOBS_KEPT = 64, 
 static struct rig {
 	struct settings settings;
 	struct xfr_server *server;
-	struct sockaddr_in udp, tcp; /* where it listens */
+	struct sockaddr_in udp, tcp; /* the server's listening addresses */
 	uint16_t primary_port;       /* in place of XFR_PORT */
-	int secondary_fds[2];        /* at loopback, and at our public address */
+	int secondary_fds[2];        /* on loopback and on our public address */
 	struct started_job {
 		struct job_request request;
 		uint64_t id;
@@ -160,7 +160,7 @@ static struct started_job *tick(void)
 	return rig.job_count > count ? &rig.jobs[count] : NULL;
 }
 
-/* Lets `ticks` pass, while the secondary serves `serial`. Returns how often it was asked. */
+/* Runs `ticks` ticks with the secondary serving `serial`. Returns the number of polls. */
 static unsigned polls_in(unsigned ticks, uint32_t serial)
 {
 	unsigned count = rig.job_count;
@@ -176,7 +176,7 @@ static unsigned polls_in(unsigned ticks, uint32_t serial)
 
 /* --- The secondary --- */
 
-/* The SOA query for p.test, as it goes over TCP. */
+/* An SOA query for p.test with the TCP length prefix. */
 static const uint8_t query[] = {
         0, 24, 0, 9, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 'p', 4, 't', 'e', 's', 't', 0, 0, 6, 0, 1};
 enum { LABEL_AT = 15, TYPE_AT = 23 };
@@ -252,7 +252,7 @@ static unsigned notifications(unsigned address, uint32_t serial)
 /* --- Tests --- */
 
 /* SPEC 10.6 */
-static void serves_a_zone_once_it_is_signed_and_tells_the_secondary(void **state)
+static void serves_signed_zone_and_notifies_secondary(void **state)
 {
 	const struct started_job *job = set_zone("p.test", 5);
 
@@ -293,7 +293,7 @@ static void keeps_the_old_version_until_the_latest_is_signed(void **state)
 }
 
 /* SPEC 10.8 */
-static void stops_answering_before_the_secondarys_copy_could_outlive_its_signatures(void **state)
+static void stops_answering_before_secondary_could_serve_expired_signatures(void **state)
 {
 	(void)state;
 	sign(set_zone("p.test", 1), 100, 1);
@@ -303,7 +303,7 @@ static void stops_answering_before_the_secondarys_copy_could_outlive_its_signatu
 	assert_true(served_serial('p', 0) == 0 && tick() == NULL);
 }
 
-static void a_new_pool_takes_the_place_of_one_that_has_left_the_settings(void **state)
+static void new_pool_reuses_slot_of_removed_pool(void **state)
 {
 	const struct started_job *job;
 
@@ -360,7 +360,7 @@ static void signs_again_if_the_secondary_has_a_higher_serial(void **state)
 	assert_ptr_equal(rig.jobs + rig.job_count, asked + 2);
 }
 
-static void answers_queries_over_tcp_however_they_are_cut(void **state)
+static void answers_fragmented_and_pipelined_tcp_queries(void **state)
 {
 	uint8_t three[3][sizeof query];
 	int fd = connect_to(SOCK_STREAM);
@@ -390,7 +390,7 @@ static void answers_queries_over_tcp_however_they_are_cut(void **state)
 	close(fd);
 }
 
-static void closes_a_connection_that_is_silent_or_sends_junk_or_too_much(void **state)
+static void closes_connection_on_timeout_junk_or_oversized_query(void **state)
 {
 	static const uint8_t junk[] = {0, 1, 0}, endless[2000] = {0xff};
 	int fds[] = {connect_to(SOCK_STREAM), connect_to(SOCK_STREAM), connect_to(SOCK_STREAM)};
@@ -418,7 +418,7 @@ static void idle_connections_cannot_shut_out_the_secondary(void **state)
 	}
 }
 
-static void says_why_it_cannot_listen(void **state)
+static void reports_listen_error(void **state)
 {
 	char error[REASON_SIZE] = "";
 
@@ -435,13 +435,13 @@ static void a_flood_of_connections_does_not_stall_the_loop(void **state)
 }
 
 #define RIGGED(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-UNIT_MAIN(RIGGED(serves_a_zone_once_it_is_signed_and_tells_the_secondary),
+UNIT_MAIN(RIGGED(serves_signed_zone_and_notifies_secondary),
         RIGGED(keeps_the_old_version_until_the_latest_is_signed),
-        RIGGED(stops_answering_before_the_secondarys_copy_could_outlive_its_signatures),
-        RIGGED(a_new_pool_takes_the_place_of_one_that_has_left_the_settings),
+        RIGGED(stops_answering_before_secondary_could_serve_expired_signatures),
+        RIGGED(new_pool_reuses_slot_of_removed_pool),
         RIGGED(repeats_notify_while_the_secondary_lags_and_reports_it_after_a_minute),
         RIGGED(signs_again_if_the_secondary_has_a_higher_serial),
-        RIGGED(answers_queries_over_tcp_however_they_are_cut),
-        RIGGED(closes_a_connection_that_is_silent_or_sends_junk_or_too_much),
-        RIGGED(idle_connections_cannot_shut_out_the_secondary), RIGGED(says_why_it_cannot_listen),
+        RIGGED(answers_fragmented_and_pipelined_tcp_queries),
+        RIGGED(closes_connection_on_timeout_junk_or_oversized_query),
+        RIGGED(idle_connections_cannot_shut_out_the_secondary), RIGGED(reports_listen_error),
         RIGGED(a_flood_of_connections_does_not_stall_the_loop))

@@ -65,7 +65,7 @@ static void signs_each_rrset_and_ends_with_the_soa(void **state)
 }
 
 /* SPEC 10.8 */
-static void signatures_outlive_the_copy_and_bear_a_wrong_clock(void **state)
+static void signatures_outlast_zone_expiry_and_tolerate_clock_skew(void **state)
 {
 	(void)state;
 	assert_int_equal(status_when_signed((ZONE_RENEWAL_S + ZONE_EXPIRE_S) / ZONE_DAY_S), SIGNATURE_VALID);
@@ -94,7 +94,7 @@ static void the_core_computes_the_same_ds_as_ldns(void **state)
 
 	(void)state;
 	assert_non_null(strstr(text, ds_record_text(&ours).text));
-	/* A DS that is in a parent zone must stay right: the derivation of the key is frozen. */
+	/* Key derivation must never change, or published DS records would break. */
 	assert_string_equal(ds_record_text(&ours).text,
 	        "31149 13 2 01db9de00e2131917e8ab1f7140ea78a2334b4db8ff9c4c12b6935f158f1bdfe");
 	free(text);
@@ -110,6 +110,7 @@ static void malformed_records_are_refused(void **state)
 	assert_non_null(zone_sign(secret, "p.test", text_bytes("\1p"), 0, &zone));
 }
 
-UNIT_MAIN(T(signs_each_rrset_and_ends_with_the_soa), T(signatures_outlive_the_copy_and_bear_a_wrong_clock),
+UNIT_MAIN(T(signs_each_rrset_and_ends_with_the_soa),
+        T(signatures_outlast_zone_expiry_and_tolerate_clock_skew),
         T(an_altered_record_is_invalid_and_an_absent_one_unsigned), T(the_core_computes_the_same_ds_as_ldns),
         T(malformed_records_are_refused))

@@ -11,7 +11,7 @@ static time_t arrival_of(const char *message)
 	return message_arrival_s(text_bytes(message), UNKNOWN);
 }
 
-static void the_arrival_is_read_in_the_zone_of_the_relay(void **state)
+static void parses_arrival_time_in_relay_time_zone(void **state)
 {
 	(void)state;
 	assert_int_equal(arrival_of("Received: by a;\n\tWed, 30 Dec 2026 12:00:00 +0000 (UTC)\n"), NOON_S);
@@ -19,7 +19,7 @@ static void the_arrival_is_read_in_the_zone_of_the_relay(void **state)
 	assert_int_equal(arrival_of("Received: by a; Wed, 30 Dec 2026 08:30:00 -0330\n"), NOON_S);
 }
 
-static void without_a_whole_date_the_arrival_is_unknown(void **state)
+static void arrival_time_is_unknown_if_date_is_incomplete(void **state)
 {
 	(void)state;
 	assert_int_equal(arrival_of("Received: by a; Wed, 30 Dec 2026 12:00:00\n"), UNKNOWN);
@@ -30,4 +30,4 @@ static void without_a_whole_date_the_arrival_is_unknown(void **state)
 	assert_int_equal(arrival_of("Subject: a; Wed, 30 Dec 2026 12:00:00 +0000\n"), UNKNOWN);
 }
 
-UNIT_MAIN(T(the_arrival_is_read_in_the_zone_of_the_relay), T(without_a_whole_date_the_arrival_is_unknown))
+UNIT_MAIN(T(parses_arrival_time_in_relay_time_zone), T(arrival_time_is_unknown_if_date_is_incomplete))

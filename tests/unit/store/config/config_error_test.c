@@ -31,7 +31,7 @@ static void every_syntax_error_has_a_text(void **state)
 		assert_string_not_equal(key_error_text(error), "");
 }
 
-static void the_text_has_file_line_and_arguments(void **state)
+static void message_includes_file_line_and_arguments(void **state)
 {
 	struct config_error error = {CONFIG_BAD_DOMAIN, FILE_DOMAINS, 3, "a.b.", "", DOMAIN_TRAILING_DOT};
 
@@ -43,7 +43,7 @@ static void the_text_has_file_line_and_arguments(void **state)
 	assert_string_equal(config_error_reason(&error).text, "invalid domain \"a.b.\": ");
 }
 
-static void the_remedy_for_a_file_names_it(void **state)
+static void suggested_fix_includes_file_path(void **state)
 {
 	struct config_error error = {.code = CONFIG_UNREADABLE, .file = FILE_BLOCKED, .detail = EACCES};
 
@@ -57,4 +57,4 @@ static void the_remedy_for_a_file_names_it(void **state)
 }
 
 UNIT_MAIN(T(every_code_has_a_unique_name_and_a_reason), T(every_syntax_error_has_a_text),
-        T(the_text_has_file_line_and_arguments), T(the_remedy_for_a_file_names_it))
+        T(message_includes_file_line_and_arguments), T(suggested_fix_includes_file_path))

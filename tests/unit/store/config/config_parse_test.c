@@ -29,7 +29,7 @@ static enum result parse(const char *conf, const char *friends, const char *doma
 	return config_parse(texts, &config, &error);
 }
 
-/* Tries each case as one of the files. Otherwise the configuration is minimal, with the friend ana. */
+/* Parses each case as `file`. The other files are minimal, with ana as the only friend. */
 static void expect_errors(enum config_file file, const struct invalid *cases, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -98,7 +98,7 @@ static void reports_an_invalid_setting_with_its_line(void **state)
 	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
 }
 
-static void names_characters_from_other_formats_and_word_processors(void **state)
+static void reports_stray_punctuation_and_invisible_characters(void **state)
 {
 	static const struct invalid cases[] = {
 	        {MINIMAL "relay = yes\n", CONFIG_PUNCTUATION, 3},
@@ -132,7 +132,7 @@ static void reports_missing_and_conflicting_settings(void **state)
 	expect_errors(FILE_CONF, cases, ARRAY_COUNT(cases));
 }
 
-static void refuses_a_home_that_is_the_own_relay(void **state)
+static void rejects_home_pointing_at_local_relay(void **state)
 {
 #define RELAY MINIMAL "relay yes\npublic_address 9.9.9.9\n"
 	static const char *const loops[] = {RELAY, RELAY "home localhost 25\n", RELAY "home localhost 2527\n",
@@ -180,7 +180,7 @@ static void reports_an_invalid_friend(void **state)
 	expect_errors(FILE_FRIENDS, cases, ARRAY_COUNT(cases));
 }
 
-static void rejects_two_members_at_one_vpn_address(void **state)
+static void rejects_duplicate_vpn_address(void **state)
 {
 	static const struct invalid cases[] = {
 	        {ANA "eva " EVA_KEY " 10.66.0.11\n", CONFIG_SAME_ADDRESS, 2},
@@ -282,7 +282,7 @@ static void parses_friends_domains_and_blocked(void **state)
 	assert_true(settings->blocked[0].is_released);
 }
 
-static void assigns_quotas_and_tolerates_that_of_a_blocked_member(void **state)
+static void assigns_quotas_and_ignores_quota_for_blocked_member(void **state)
 {
 	(void)state;
 	assert_int_equal(parse(MINIMAL "queue_quota 5 6 ana\nqueue_quota 7 8\nqueue_quota 1 1 eva\n", ANA, "",
@@ -310,7 +310,7 @@ static void finds_a_friend_by_name_key_or_key_prefix(void **state)
 	assert_false(config_find_friend(&config, "5pph6s2k", key));
 }
 
-static void a_removed_friend_is_no_friend_and_frees_its_name_and_address(void **state)
+static void removed_friend_is_not_listed_and_frees_name_and_address(void **state)
 {
 #define REMOVED "ana " EVA_KEY " 10.66.0.11 10655 a.example removed "
 	static const struct invalid cases[] = {
@@ -334,12 +334,11 @@ static void a_removed_friend_is_no_friend_and_frees_its_name_and_address(void **
 	expect_errors(FILE_FRIENDS, cases, ARRAY_COUNT(cases));
 }
 
-UNIT_MAIN(T(a_removed_friend_is_no_friend_and_frees_its_name_and_address),
-        T(reports_an_invalid_setting_with_its_line),
-        T(names_characters_from_other_formats_and_word_processors),
+UNIT_MAIN(T(removed_friend_is_not_listed_and_frees_name_and_address),
+        T(reports_an_invalid_setting_with_its_line), T(reports_stray_punctuation_and_invisible_characters),
         T(reports_missing_and_conflicting_settings), T(finds_a_conflicting_claim_in_an_unsorted_file),
-        T(refuses_a_home_that_is_the_own_relay), T(reports_an_invalid_friend),
-        T(rejects_two_members_at_one_vpn_address), T(reports_an_invalid_domain_line),
+        T(rejects_home_pointing_at_local_relay), T(reports_an_invalid_friend),
+        T(rejects_duplicate_vpn_address), T(reports_an_invalid_domain_line),
         T(reports_an_invalid_blocked_line), T(applies_the_defaults), T(parses_every_setting),
-        T(parses_friends_domains_and_blocked), T(assigns_quotas_and_tolerates_that_of_a_blocked_member),
+        T(parses_friends_domains_and_blocked), T(assigns_quotas_and_ignores_quota_for_blocked_member),
         T(finds_a_friend_by_name_key_or_key_prefix))

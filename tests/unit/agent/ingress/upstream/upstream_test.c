@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The ingress' connection to the home's server, which the test plays: its timeouts, and what it sends.
+ * Timeouts and output of the upstream connection. The test acts as the mail server.
  */
 #include "tests/unit/support/unit.h"
 
@@ -48,7 +48,7 @@ static void accept_connection(void)
 	setsockopt(server, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 }
 
-/* Returns what has come since the last call, or "EOF". */
+/* Returns the data received since the last call, or "EOF". */
 static const char *heard(void)
 {
 	static char text[256];
@@ -97,7 +97,7 @@ static int teardown(void **state)
 	return uv_loop_close(&ingress.loop) | close_loop();
 }
 
-static void a_silent_server_gets_50_seconds(void **state)
+static void silent_server_times_out_after_50_seconds(void **state)
 {
 	(void)state;
 	ask();
@@ -109,7 +109,7 @@ static void a_silent_server_gets_50_seconds(void **state)
 	assert_string_equal(heard(), "EOF");
 }
 
-static void an_idle_connection_is_held_for_90_seconds_and_then_opened_anew(void **state)
+static void holds_idle_connection_for_90_seconds_then_reconnects(void **state)
 {
 	(void)state;
 	accept_recipient();
@@ -135,24 +135,24 @@ static void assert_sent_as(const char *message, const char *expected)
 	request.plan.has_message = true;
 	request.message_fd = memfd_create("message", 0);
 	dprintf(request.message_fd, "%s", message);
-	pass_ms(90000); /* the hold ends in the same turn of the loop */
+	pass_ms(90000); /* the idle timeout fires in the same loop iteration */
 	ask();
 	assert_string_equal(heard(), "DATA\r\n");
 	assert_string_equal(reply("354 Go on"), expected);
 }
 
-static void a_message_is_stuffed_and_its_last_line_ended(void **state)
+static void dot_stuffs_message_and_terminates_last_line(void **state)
 {
 	(void)state;
 	assert_sent_as(".a\nb", "..a\r\nb\r\n.\r\n");
 	assert_string_equal(reply("250 Queued"), "QUIT\r\n");
 	assert_calls("250 Queued");
 	request = upstream_probe_of("luz.test");
-	close(server); /* the end of that QUIT is not the next result */
+	close(server); /* EOF after QUIT must not be taken as the next result */
 	accept_recipient();
 }
 
-static void the_verdict_on_a_message_may_take_five_minutes(void **state)
+static void waits_five_minutes_for_reply_to_message(void **state)
 {
 	(void)state;
 	assert_sent_as("a\n", "a\r\n.\r\n");
@@ -162,7 +162,7 @@ static void the_verdict_on_a_message_may_take_five_minutes(void **state)
 	assert_calls("silent, timed out");
 }
 
-static void a_failure_says_how_far_the_connection_got(void **state)
+static void failure_reports_how_far_the_connection_got(void **state)
 {
 	(void)state;
 	ask();
@@ -175,7 +175,7 @@ static void a_failure_says_how_far_the_connection_got(void **state)
 	assert_calls("connection-refused");
 }
 
-/* Plays the server for one probe, which is to greet with `helo`. */
+/* Acts as the server for one probe and expects it to send `helo`. */
 static void answer_probe(const char *helo, const char *rcpt_reply)
 {
 	accept_connection();
@@ -187,7 +187,7 @@ static void answer_probe(const char *helo, const char *rcpt_reply)
 	wait_ms(0);
 }
 
-static void a_probe_whose_literal_is_refused_greets_by_name(void **state)
+static void probe_retries_with_name_if_helo_literal_is_rejected(void **state)
 {
 	static const char literal[] = "EHLO [127.0.0.1]\r\n", name[] = "EHLO mail.luz.test\r\n";
 
@@ -224,7 +224,7 @@ static void assert_proxy_header(const char *start)
 	take_calls();
 }
 
-static void the_proxy_header_has_two_addresses_of_one_family(void **state)
+static void proxy_header_uses_one_address_family(void **state)
 {
 	(void)state;
 	settings.home_server.uses_proxy = true;
@@ -234,7 +234,7 @@ static void the_proxy_header_has_two_addresses_of_one_family(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-static void a_server_is_local_at_an_own_address_or_in_a_container(void **state)
+static void server_on_local_address_or_in_container_is_local(void **state)
 {
 	(void)state;
 	assert_true(upstream_is_local(&settings));
@@ -244,10 +244,9 @@ static void a_server_is_local_at_an_own_address_or_in_a_container(void **state)
 	assert_true(upstream_is_local(&settings));
 }
 
-UNIT_MAIN(CASE(a_silent_server_gets_50_seconds),
-        CASE(an_idle_connection_is_held_for_90_seconds_and_then_opened_anew),
-        CASE(a_message_is_stuffed_and_its_last_line_ended),
-        CASE(the_verdict_on_a_message_may_take_five_minutes), CASE(a_failure_says_how_far_the_connection_got),
-        CASE(a_probe_whose_literal_is_refused_greets_by_name),
-        CASE(the_proxy_header_has_two_addresses_of_one_family),
-        CASE(a_server_is_local_at_an_own_address_or_in_a_container))
+UNIT_MAIN(CASE(silent_server_times_out_after_50_seconds),
+        CASE(holds_idle_connection_for_90_seconds_then_reconnects),
+        CASE(dot_stuffs_message_and_terminates_last_line), CASE(waits_five_minutes_for_reply_to_message),
+        CASE(failure_reports_how_far_the_connection_got),
+        CASE(probe_retries_with_name_if_helo_literal_is_rejected), CASE(proxy_header_uses_one_address_family),
+        CASE(server_on_local_address_or_in_container_is_local))

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Whom the validator asks. Through a resolver that strips signatures, every signed zone would seem bogus.
+ * The validator's choice of forwarders. A resolver that strips signatures would make every signed zone look
+ * bogus.
  *
- * The DNS client's socket leads to the resolver below. The calls that configure libunbound are recorded on
- * their way to it.
+ * The DNS client talks to the fake resolver below, and wrappers record the libunbound configuration calls.
  */
 #include "tests/unit/support/unit.h"
 
@@ -103,7 +103,7 @@ static void start_validator(enum resolver_kind kind)
 	dns_validator_fini(&validator);
 }
 
-static void a_resolver_that_passes_signatures_supplies_the_records(void **state)
+static void forwards_to_resolver_that_returns_signatures(void **state)
 {
 	(void)state;
 	start_validator(PASSES_SIGNATURES);
@@ -136,5 +136,5 @@ static void a_resolver_that_refuses_top_level_domains_is_bypassed(void **state)
 }
 
 UNIT_MAIN(T(a_resolver_that_refuses_top_level_domains_is_bypassed),
-        T(a_resolver_that_passes_signatures_supplies_the_records),
-        T(a_resolver_that_strips_signatures_is_bypassed), T(a_resolver_that_refuses_the_root_is_bypassed))
+        T(forwards_to_resolver_that_returns_signatures), T(a_resolver_that_strips_signatures_is_bypassed),
+        T(a_resolver_that_refuses_the_root_is_bypassed))

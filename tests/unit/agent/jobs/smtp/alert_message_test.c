@@ -47,29 +47,29 @@ static void has_the_required_header_fields(void **state)
 	        "one\r\n\r\ntwo\r\n");
 }
 
-static void a_subject_cannot_add_a_header_field(void **state)
+static void subject_cannot_inject_a_header(void **state)
 {
 	(void)state;
 	assert_null(strstr(format("x\r\nBcc: thief@evil.test", "", true), "Bcc"));
 }
 
-static void an_encoded_word_splits_no_character(void **state)
+static void encoded_word_does_not_split_a_character(void **state)
 {
-	/* 38 bytes, then one character of two. */
+	/* 38 bytes, then a two-byte character. */
 	const char *message = format("12345678901234567890123456789012345678ñ", "", true);
 
 	(void)state;
 	assert_non_null(strstr(message, "?=\r\n =?utf-8?B?w7E=?=\r\n"));
 }
 
-static void the_body_has_8_bits_only_if_allowed(void **state)
+static void body_is_8bit_only_if_allowed(void **state)
 {
 	(void)state;
 	assert_string_equal(body_of(format("x", "año\r\n", true)), "año?\r\n");
 	assert_string_equal(body_of(format("x", "año\n", false)), "a??o\r\n");
 }
 
-static void a_long_line_is_broken(void **state)
+static void splits_long_lines(void **state)
 {
 	char line[1501] = "";
 
@@ -79,6 +79,5 @@ static void a_long_line_is_broken(void **state)
 	assert_int_equal(strlen(body_of(format("x", line, true))), 1500 + 4);
 }
 
-UNIT_MAIN(T(has_the_required_header_fields), T(a_subject_cannot_add_a_header_field),
-        T(an_encoded_word_splits_no_character), T(the_body_has_8_bits_only_if_allowed),
-        T(a_long_line_is_broken))
+UNIT_MAIN(T(has_the_required_header_fields), T(subject_cannot_inject_a_header),
+        T(encoded_word_does_not_split_a_character), T(body_is_8bit_only_if_allowed), T(splits_long_lines))
