@@ -35,7 +35,7 @@ static bool runs_rootless_proxy(uid_t user)
 	return is_running;
 }
 
-enum local_path proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener)
+enum local_path proxy_check_local_path(const struct proxy_check *check, uint32_t direct_listener)
 {
 	uid_t user;
 

@@ -23,4 +23,4 @@ struct proxy_check {
  * requires scanning all sockets and processes. The scan is skipped if the listener is `direct_listener`, the
  * inode of a socket known not to be a proxy (0: none).
  */
-enum local_path proxy_check_passage(const struct proxy_check *check, uint32_t direct_listener);
+enum local_path proxy_check_local_path(const struct proxy_check *check, uint32_t direct_listener);

@@ -192,7 +192,7 @@ static void update_upstream_addr(struct upstream *upstream)
  * greeting was positive, so any proxy's backend connection is still visible. Returns false if the connection
  * must not be used.
  */
-static bool check_passage(struct upstream *upstream, bool is_open)
+static bool check_local_path(struct upstream *upstream, bool is_open)
 {
 	const struct proxy_check *ends = &upstream->ends;
 	struct exchange_result *result = &upstream->exchange.result;
@@ -207,7 +207,7 @@ static bool check_passage(struct upstream *upstream, bool is_open)
 		                             : LOCAL_PATH_FORWARDED;
 		return true;
 	}
-	result->local_path = proxy_check_passage(ends, is_test ? 0 : *direct_listener);
+	result->local_path = proxy_check_local_path(ends, is_test ? 0 : *direct_listener);
 	if (result->local_path == LOCAL_PATH_PROXY)
 		*direct_listener = 0;
 	else if (result->local_path == LOCAL_PATH_HOST && is_open)
@@ -397,7 +397,7 @@ static enum progress step_read(struct upstream *upstream)
 		bool has_greeting = result->step != STEP_GREETING || result->code != 0;
 
 		upstream->ends.greeting_bytes += (size_t)length;
-		if (has_greeting && !check_passage(upstream, result->code < 400))
+		if (has_greeting && !check_local_path(upstream, result->code < 400))
 			return abandon_proxied(upstream);
 	}
 	return perform_action(upstream, action);

@@ -147,10 +147,10 @@ static void answer_relay_probe(
 {
 	const struct node *relay = node_at(&request->address);
 
-	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_shut)
+	if (relay == NULL || !relay->settings.relay || relay->mta_is_down || node->is_port25_blocked)
 		return;
 	result->status = relay->blocklisted == node ? RELAY_PROBE_INCONCLUSIVE : RELAY_PROBE_CONFIRMED;
-	if ((relay->stranger_seen_by >> (node - cluster.nodes) & 1) != 0)
+	if ((relay->wrong_host_seen_by >> (node - cluster.nodes) & 1) != 0)
 		result->status = RELAY_PROBE_WRONG_HOST;
 }
 
@@ -202,7 +202,7 @@ static void answer_canary(
 }
 
 /* Copies the domain scan result set by the test. By default, the server accepts all local domains. */
-static void answer_survey(const struct node *node, struct ingress_status *report)
+static void answer_domain_scan(const struct node *node, struct ingress_status *report)
 {
 	if (report->domains != NULL) {
 		report->domains = array_copy(report->domains, report->domain_count, sizeof *report->domains);
@@ -220,7 +220,7 @@ static void answer_ingress_status(const struct node *node, struct ingress_result
 	const struct ingress_status *report = &node->ingress.report;
 
 	*result = node->ingress;
-	answer_survey(node, &result->report);
+	answer_domain_scan(node, &result->report);
 	result->report.time_s = cluster.now.wall_ms / 1000 - node->ingress_report_age_s;
 	result->report.probed_ms = cluster.now.wall_ms - node->probe_age_s * 1000;
 	result->report.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
@@ -359,7 +359,7 @@ static void transfer_zone(const struct node *node, const struct effect *effect)
 	core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
 }
 
-static void carry_out(struct node *node, const struct effect *effect)
+static void execute_effect(struct node *node, const struct effect *effect)
 {
 	if (effect->type == EFFECT_JOB)
 		answer_job(node, effect);
@@ -384,7 +384,7 @@ static void run_instant(void)
 			if (!node->is_offline && core_deadline(node->core) <= cluster.now.mono_ms)
 				core_tick(node->core, cluster.now);
 			while (!node->is_offline && core_effect_next(node->core, &effect)) {
-				carry_out(node, &effect);
+				execute_effect(node, &effect);
 				effect_fini(&effect);
 				is_busy = true;
 			}

@@ -45,9 +45,9 @@ struct node {
 	struct queue_stats queued;    /* for luz.test; count 0: nothing */
 	int64_t lost_s;               /* when its queue was found deleted; 0: never */
 	struct queue_stats lost[2];   /* contents of the deleted queue; count 0: none */
-	bool is_port25_shut;          /* outgoing */
+	bool is_port25_blocked;       /* outgoing */
 	/* Bit mask of the nodes whose probes reach the wrong server on this node's public address. */
-	unsigned stranger_seen_by;
+	unsigned wrong_host_seen_by;
 	unsigned events[EVENT_CODES];     /* logged since the start */
 	enum canary_outcome canary_fault; /* if set, canaries get this outcome and never arrive */
 	const struct node *blocklisted;   /* its MTA greets this node with 5xx; or NULL */

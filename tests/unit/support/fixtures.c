@@ -27,7 +27,7 @@ void person_init(struct person *person, char initial, const char *name)
 	memset(person->card.home.pins[0], number, PIN_SIZE);
 }
 
-struct person *person_invent(unsigned number)
+struct person *person_generate(unsigned number)
 {
 	struct person *person = allocate(1, sizeof *person);
 	uint8_t high = (uint8_t)(number >> 8);

@@ -29,7 +29,7 @@ struct person {
 void person_init(struct person *person, char initial, const char *name);
 
 /* Returns a new person whose key and addresses are derived from `number`. The caller frees it. */
-struct person *person_invent(unsigned number);
+struct person *person_generate(unsigned number);
 
 /* Add a friend, selected relay or served member to future cards. */
 void persons_befriend(struct person *a, struct person *b);

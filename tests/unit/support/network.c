@@ -161,7 +161,7 @@ static void start_job(struct host *host, const struct effect *effect)
 }
 
 /* Carries out the queued effects of `host`. Returns false if there were none. */
-static bool carry_out(struct host *host)
+static bool execute_effects(struct host *host)
 {
 	struct effect effect;
 	bool was_busy = false;
@@ -183,19 +183,19 @@ static bool carry_out(struct host *host)
 	return was_busy;
 }
 
-static void carry_out_all(void)
+static void execute_all_effects(void)
 {
 	for (bool is_busy = true; is_busy;) {
 		is_busy = false;
 		for (unsigned i = 0; i < HOSTS_MAX; i++)
-			is_busy |= carry_out(&hosts[i]);
+			is_busy |= execute_effects(&hosts[i]);
 	}
 }
 
 void host_shut_down(struct host *host)
 {
 	core_stop(host->core, network_now);
-	carry_out_all();
+	execute_all_effects();
 	host_stop(host);
 }
 
@@ -203,7 +203,7 @@ void network_run(int64_t duration_ms)
 {
 	int64_t end_ms = network_now.mono_ms + duration_ms;
 
-	for (carry_out_all(); network_now.mono_ms < end_ms; carry_out_all()) {
+	for (execute_all_effects(); network_now.mono_ms < end_ms; execute_all_effects()) {
 		int64_t next_ms = end_ms;
 
 		for (unsigned i = 0; i < HOSTS_MAX; i++) {
@@ -234,5 +234,5 @@ void host_send(struct host *from, const struct host *to, const struct message *m
 {
 	from->core->ctx.now = network_now;
 	peer_send(host_session(from, to), &from->core->ctx, message);
-	carry_out_all();
+	execute_all_effects();
 }

@@ -119,7 +119,7 @@ static void answer(const struct job_request *request, struct job_result *result)
 }
 
 /* The other jobs concern neither the relay nor the MTA, and are never answered. */
-static bool is_modelled(enum job type)
+static bool is_modeled(enum job type)
 {
 	return type == JOB_MX_LOOKUP || type == JOB_HOME_PROBE || type == JOB_QUEUE ||
 	       type == JOB_ROUTE_MAPS || type == JOB_MTA_PROBE || type == JOB_RECIPIENTS ||
@@ -148,7 +148,7 @@ static void run_job(struct effect *effect)
 	*effect->request = (struct job_request){.type = type};
 	rig.record.latest_id[type] = effect->id;
 	rig.record.jobs[type]++;
-	if (is_modelled(type) && !rig.world.hangs[type])
+	if (is_modeled(type) && !rig.world.hangs[type])
 		finish_job(type);
 }
 
@@ -253,7 +253,7 @@ static void pass_to_link(const struct effect *effect)
 
 /* --- the core --- */
 
-static void carry_out_effects(void)
+static void execute_effects(void)
 {
 	struct effect effect;
 
@@ -277,7 +277,7 @@ static void run_until_idle(void)
 	do {
 		assert_true(++ticks < TICKS_MAX);
 		core_tick(rig.core, rig.now);
-		carry_out_effects();
+		execute_effects();
 	} while (rig.core->is_dirty || core_deadline(rig.core) <= rig.now.mono_ms);
 }
 

@@ -49,7 +49,7 @@ static int teardown(void **state)
 	return close_loop();
 }
 
-static void say(int fd, const char *text)
+static void send_text(int fd, const char *text)
 {
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	pass_ms(0);
@@ -75,8 +75,8 @@ static void fragmented_request_gets_one_line_response(void **state)
 	char reply[256] = "";
 
 	(void)state;
-	say(fd, "{\"command\":");
-	say(fd, "\"nonsense\"}\n");
+	send_text(fd, "{\"command\":");
+	send_text(fd, "\"nonsense\"}\n");
 	assert_true(read(fd, reply, sizeof reply - 1) > 0);
 	assert_non_null(strstr(reply, "unknown_command"));
 	assert_string_equal(strrchr(reply, '}'), "}\n");

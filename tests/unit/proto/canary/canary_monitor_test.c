@@ -246,7 +246,7 @@ static void only_previously_listed_relays_skip_first_canary(void **state)
 static void publisher_beacon_does_not_mask_wrong_host(void **state)
 {
 	(void)state;
-	eva->stranger_seen_by = 1 << LUZ;
+	eva->wrong_host_seen_by = 1 << LUZ;
 	cluster_run(200);
 	assert_false(health_of(eva).is_reached);
 	assert_int_equal(diagnosis(), FINDING_NS_MISLEADS);

@@ -368,7 +368,7 @@ static void treats_our_former_address_as_bogus(void **state)
 static void unreached_relay_is_untested(void **state)
 {
 	(void)state;
-	cluster.nodes[LUZ].is_port25_shut = true;
+	cluster.nodes[LUZ].is_port25_blocked = true;
 	assert_memory_equal(
 	        expect_after(120, "relay_unreached")->member, cluster.nodes[ANA].person.key, KEY_SIZE);
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
@@ -385,7 +385,7 @@ static void publisher_fails_if_no_relay_is_reachable(void **state)
 	struct listing_view *listings;
 
 	(void)state;
-	cluster.nodes[ANA].is_port25_shut = true;
+	cluster.nodes[ANA].is_port25_blocked = true;
 	cluster_run(60);
 	assert_int_equal(cluster_view(ANA).health.cause->code, FINDING_PUBLISHER_REACHES_NOBODY);
 	assert_int_equal(core_view_listings(cluster.nodes[ANA].core, "luz.test", &listings), 2);

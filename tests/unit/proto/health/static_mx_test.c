@@ -95,7 +95,7 @@ static void suggests_mx_addresses_even_if_port_25_is_blocked(void **state)
 	cluster.world.mx[1] = (struct mx_record){0};
 	expect("mx_elsewhere");
 	assert_int_equal(cluster_view(LUZ).mx_address_count, 2);
-	cluster.nodes[LUZ].is_port25_shut = true;
+	cluster.nodes[LUZ].is_port25_blocked = true;
 	cluster_restart(LUZ);
 	expect("mx_elsewhere");
 }
@@ -191,7 +191,7 @@ static void friend_probe_verifies_local_relay(void **state)
 	set_addresses(1 << LUZ | 1 << ANA | 1 << EVA);
 	cluster_run(60);
 	expect("ok");
-	cluster.nodes[ANA].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
+	cluster.nodes[ANA].is_port25_blocked = cluster.nodes[EVA].is_port25_blocked = true;
 	cluster_run(120);
 	expect("relay_unreached");
 }
@@ -200,17 +200,17 @@ static void friend_probe_verifies_local_relay(void **state)
 static void beacon_does_not_mask_wrong_host(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ; /* ana still reports eva as reachable */
+	cluster.nodes[EVA].wrong_host_seen_by = 1 << LUZ; /* ana still reports eva as reachable */
 	expect("mx_addresses_wrong/wrong_host");
 	assert_int_equal(cluster_view(LUZ).mx_address_count, 1);
-	cluster.nodes[EVA].stranger_seen_by = 0;
+	cluster.nodes[EVA].wrong_host_seen_by = 0;
 	expect("ok");
 }
 
 static void wrong_host_still_fails_when_other_relay_drains(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].stranger_seen_by = 1 << LUZ;
+	cluster.nodes[EVA].wrong_host_seen_by = 1 << LUZ;
 	cluster.nodes[ANA].settings.drain = true;
 	cluster_configure(ANA);
 	expect("relay_wrong_host");
@@ -245,7 +245,7 @@ static void uses_beacon_only_if_our_probes_are_inconclusive(void **state)
 	cluster.nodes[EVA].blocklisted = &cluster.nodes[LUZ];
 	cluster_run(60);
 	expect("relay_unreached");
-	cluster.nodes[LUZ].is_port25_shut = true;
+	cluster.nodes[LUZ].is_port25_blocked = true;
 	cluster_run(60);
 	expect("ok");
 }
@@ -255,7 +255,7 @@ static void ignores_beacon_from_denied_friend(void **state)
 	struct node *luz = &cluster.nodes[LUZ];
 
 	(void)state;
-	luz->is_port25_shut = true;
+	luz->is_port25_blocked = true;
 	luz->friends[1].is_allowed = false; /* eva, the only other member that probes ana */
 	cluster_configure(LUZ);
 	set_addresses(1 << ANA);
@@ -292,7 +292,7 @@ static void leave_only_ana(void)
 static void recent_external_mail_verifies_sole_relay(void **state)
 {
 	(void)state;
-	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
+	cluster.nodes[LUZ].is_port25_blocked = cluster.nodes[EVA].is_port25_blocked = true;
 	leave_only_ana();
 	cluster_run(120);
 	cluster_restart(LUZ);
@@ -327,7 +327,7 @@ static void ignores_mail_that_predates_probe_failures(void **state)
 	expect("ok");
 	assert_int_equal(
 	        cluster_view(LUZ).relays[0].outside_mail_s, 0); /* the probe is the better evidence */
-	cluster.nodes[LUZ].is_port25_shut = cluster.nodes[EVA].is_port25_shut = true;
+	cluster.nodes[LUZ].is_port25_blocked = cluster.nodes[EVA].is_port25_blocked = true;
 	cluster_run(120);
 	expect("relay_unreached");
 	report_mail(ANA, external_client, 0);
@@ -359,7 +359,7 @@ static void local_relay_suffices_when_no_friend_relays(void **state)
 	cluster.world.mx[1] = (struct mx_record){0};
 	for (enum node_index i = LUZ; i <= EVA; i++) {
 		cluster.nodes[i].settings.relay = i == LUZ;
-		cluster.nodes[i].is_port25_shut = true;
+		cluster.nodes[i].is_port25_blocked = true;
 		cluster_configure(i);
 	}
 	expect("mx_elsewhere");

@@ -471,12 +471,12 @@ static void silent_relay_does_not_resolve_held_mail_alert(void **state)
 static void silent_publisher_does_not_resolve_closed_port_alert(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].stranger_seen_by = 1U << ANA;
+	cluster.nodes[EVA].wrong_host_seen_by = 1U << ANA;
 	cluster_raise_alert(EVA, FINDING_PORT25_UNREACHABLE);
 	cluster.nodes[ANA].is_offline = true;
 	assert_false(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
 	cluster.nodes[ANA].is_offline = false;
-	cluster.nodes[EVA].stranger_seen_by = 0;
+	cluster.nodes[EVA].wrong_host_seen_by = 0;
 	assert_true(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
 }
 

@@ -90,7 +90,7 @@ static void only_a_newer_card_replaces_the_one_held(void **state)
 /* SPEC 7.3 */
 static void rejects_documents_from_unlisted_keys(void **state)
 {
-	struct person *unknown = person_invent(1);
+	struct person *unknown = person_generate(1);
 
 	(void)state;
 	assert_int_equal(person_send_card(unknown, 1, &members, &ctx), RESULT_UNKNOWN_SIGNER);

@@ -29,7 +29,7 @@ static struct members members;
 
 static struct person *add_sybil(struct person *friend)
 {
-	struct person *person = person_invent(sybil_count);
+	struct person *person = person_generate(sybil_count);
 
 	assert_true(sybil_count < SYBILS_MAX);
 	sybils[sybil_count++] = person;
@@ -117,7 +117,7 @@ static void fill_table(void)
 		announce(&eva);
 		members.walk_ms = members.walk_allowed_ms = NEVER_MS;
 		for (unsigned k = 0; k < MEMBERS_MAX / BRANCHES; k++) {
-			struct person *leaf = person_invent(SYBILS_MAX + i * MEMBERS_MAX / BRANCHES + k);
+			struct person *leaf = person_generate(SYBILS_MAX + i * MEMBERS_MAX / BRANCHES + k);
 
 			persons_befriend(branch, leaf);
 			members_get_or_add(&members, leaf->key)->distance = 4;

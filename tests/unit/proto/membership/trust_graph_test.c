@@ -290,7 +290,7 @@ static void members_are_admitted_by_descending_share_and_then_by_key(void **stat
 		start();
 		for (unsigned i = 0; i < ARRAY_COUNT(friends); i++) {
 			for (unsigned k = 0; k <= (round + 3 * i) % ARRAY_COUNT(friends); k++) {
-				struct person *person = person_invent(number++);
+				struct person *person = person_generate(number++);
 
 				persons_befriend(friends[i], person);
 				person_send_card(friends[i], 2 + k, &members, &ctx);

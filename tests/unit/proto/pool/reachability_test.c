@@ -193,7 +193,7 @@ static void add_fake_relays(struct person *attacker, unsigned count, const struc
 	struct person *sybils[SYBILS];
 
 	for (unsigned i = 0; i < count; i++) {
-		sybils[i] = person_invent(i);
+		sybils[i] = person_generate(i);
 		if (target != NULL)
 			sybils[i]->card.public4 = *target;
 		persons_befriend(attacker, sybils[i]);

@@ -314,7 +314,7 @@ static void add_fake_relays(unsigned count)
 	struct person *sybils[SYBILS];
 
 	for (unsigned i = 0; i < count; i++) {
-		sybils[i] = person_invent(i);
+		sybils[i] = person_generate(i);
 		sybils[i]->card.offers_outbound = true;
 		person_select(sybils[i], sybils[i]);
 		persons_befriend(&cas, sybils[i]);
@@ -356,7 +356,7 @@ static bool zone_has_address(const struct address *address)
 static void blocking_member_removes_its_fake_relay_immediately(void **state)
 {
 	struct blocked blocked = {.since_s = ctx.now.wall_ms / 1000};
-	struct person *sybil = person_invent(0);
+	struct person *sybil = person_generate(0);
 
 	(void)state;
 	add_fake_relays(1);

@@ -32,7 +32,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	called("%s%s", reason_as_text(exchange_reason(result)).text, result->timed_out ? ", timed out" : "");
 }
 
-static void ask(void)
+static void send_request(void)
 {
 	if (upstream == NULL)
 		upstream = upstream_open(&ingress);
@@ -49,7 +49,7 @@ static void accept_connection(void)
 }
 
 /* Returns the data received since the last call, or "EOF". */
-static const char *heard(void)
+static const char *received(void)
 {
 	static char text[256];
 
@@ -61,12 +61,12 @@ static const char *reply(const char *line)
 {
 	dprintf(server, "%s\r\n", line);
 	wait_ms(0);
-	return heard();
+	return received();
 }
 
 static void accept_recipient(void)
 {
-	ask();
+	send_request();
 	accept_connection();
 	assert_string_equal(reply("220 Hi"), "EHLO [127.0.0.1]\r\n");
 	assert_string_equal(reply("250 Hi"), "MAIL FROM:<>\r\n");
@@ -100,13 +100,13 @@ static int teardown(void **state)
 static void silent_server_times_out_after_50_seconds(void **state)
 {
 	(void)state;
-	ask();
+	send_request();
 	accept_connection();
 	wait_ms(49999);
 	assert_calls("");
 	wait_ms(1);
 	assert_calls("silent, timed out");
-	assert_string_equal(heard(), "EOF");
+	assert_string_equal(received(), "EOF");
 }
 
 static void holds_idle_connection_for_90_seconds_then_reconnects(void **state)
@@ -114,12 +114,12 @@ static void holds_idle_connection_for_90_seconds_then_reconnects(void **state)
 	(void)state;
 	accept_recipient();
 	wait_ms(89999);
-	assert_string_equal(heard(), "");
+	assert_string_equal(received(), "");
 	wait_ms(1);
-	assert_string_equal(heard(), "QUIT\r\n");
+	assert_string_equal(received(), "QUIT\r\n");
 	assert_string_equal(reply("221 Bye"), "");
 	wait_ms(2000);
-	assert_string_equal(heard(), "EOF");
+	assert_string_equal(received(), "EOF");
 	accept_recipient();
 	reply("421 Idle");
 	accept_recipient();
@@ -136,8 +136,8 @@ static void assert_sent_as(const char *message, const char *expected)
 	request.message_fd = memfd_create("message", 0);
 	dprintf(request.message_fd, "%s", message);
 	pass_ms(90000); /* the idle timeout fires in the same loop iteration */
-	ask();
-	assert_string_equal(heard(), "DATA\r\n");
+	send_request();
+	assert_string_equal(received(), "DATA\r\n");
 	assert_string_equal(reply("354 Go on"), expected);
 }
 
@@ -165,13 +165,13 @@ static void waits_five_minutes_for_reply_to_message(void **state)
 static void failure_reports_how_far_the_connection_got(void **state)
 {
 	(void)state;
-	ask();
+	send_request();
 	accept_connection();
 	close(server);
 	wait_ms(0);
 	assert_calls("closed");
 	shutdown(listener, SHUT_RDWR);
-	ask();
+	send_request();
 	assert_calls("connection-refused");
 }
 
@@ -192,22 +192,22 @@ static void probe_retries_with_name_if_helo_literal_is_rejected(void **state)
 	static const char literal[] = "EHLO [127.0.0.1]\r\n", name[] = "EHLO mail.luz.test\r\n";
 
 	(void)state;
-	ask();
+	send_request();
 	answer_probe(literal, "550 No name to try");
 	assert_calls("550 No name to try");
 	ingress.helo_name = (struct domain_name){"mail.luz.test"};
-	ask();
+	send_request();
 	answer_probe(literal, "550 5.1.1 Unknown");
 	assert_calls("550 5.1.1 Unknown");
-	ask();
+	send_request();
 	answer_probe(literal, "550 First");
 	answer_probe(name, "550 Second");
 	assert_calls("550 First");
-	ask();
+	send_request();
 	answer_probe(literal, "450 No literals");
 	answer_probe(name, "250 Yes");
 	assert_calls("250 Yes");
-	ask();
+	send_request();
 	answer_probe(name, "550 You are not me");
 	answer_probe(literal, "250 Yes");
 	assert_calls("250 Yes");
@@ -216,9 +216,9 @@ static void probe_retries_with_name_if_helo_literal_is_rejected(void **state)
 
 static void assert_proxy_header(const char *start)
 {
-	ask();
+	send_request();
 	accept_connection();
-	assert_memory_equal(heard(), start, strlen(start));
+	assert_memory_equal(received(), start, strlen(start));
 	close(server);
 	wait_ms(0);
 	take_calls();
