@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_ALERT: passes an alert to alert_command or mails it to alert_to.
- * JOB_ABSENCE_NOTICE: mails a fixed outage notice to a friend whose home is down.
+ * JOB_OUTAGE_NOTICE: mails a fixed outage notice to a friend whose home is down.
  * JOB_QUARANTINE_NOTICE: mails the postmaster a list of quarantined messages.
  *
  * meshctl renders the text, because meshd has no translations. External mail goes through our exits, if any
