@@ -26,9 +26,9 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "why", .run = command_why, .group = GROUP_INSPECT,
-		.synopsis = N_("DOMAIN|ADDRESS"), .min_arguments = 1, .max_arguments = 1,
-		.summary = N_("explain the delivery path of a domain, step by step"),
-		.examples = {"why luz.example"},
+		.synopsis = N_("[DOMAIN|ADDRESS]"), .max_arguments = 1,
+		.summary = N_("show detailed status, or each delivery step for a domain"),
+		.examples = {"why", "why luz.example"},
 	},
 	{
 		.name = "members", .run = command_members, .group = GROUP_INSPECT,

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/commands/status.h"
 #include "cli/control_client.h"
+#include "cli/render/headline.h"
 #include "cli/web/http_server.h"
 #include "cli/web/metrics.h"
 #include "cli/web/page.h"

@@ -2,8 +2,6 @@
  *
  * `meshctl status`, `check`, `why` and `doctor`: the commands that show findings.
  */
-#include "cli/commands/status.h"
-
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -12,9 +10,8 @@
 #include "cli/control_client.h"
 #include "cli/facts.h"
 #include "cli/relay_stamp.h"
+#include "cli/render/headline.h"
 #include "cli/render/text.h"
-#include "proto/health/finding.h"
-#include "proto/util/alloc.h"
 
 enum {
 	WATCH_INTERVAL_S = 2,
@@ -27,9 +24,9 @@ enum {
 
 static const struct code_text test_texts[] = {
         {"server", N_("your mail server and its queue")},
-        {"dns", N_("the name servers and the MX hosts")},
+        {"dns", N_("name servers and MX hosts")},
         {"relays", N_("your relays")},
-        {"homes", N_("the servers of the friends for whom you relay")},
+        {"homes", N_("the servers that you relay for")},
         {NULL, NULL},
 };
 
@@ -38,57 +35,11 @@ static const json_t *pending_tests(const json_t *view)
 	return json_object_get(view, "pending_tests");
 }
 
-/* --- The exit status --- */
-
-/* Maps a state of the server or of a domain to an exit status. An unknown state gives EXIT_FAILED. */
-static enum exit_status exit_status_of_state(const char *state)
-{
-	static const struct {
-		const char *state;
-		enum exit_status status;
-	} states[] = {
-	        {"mail_arrives", EXIT_OK},
-	        {"relaying", EXIT_OK},
-	        {"publishing", EXIT_OK},
-	        {"proven", EXIT_OK},
-	        {"untested", EXIT_WARNING},
-	        {"unconfigured", EXIT_WARNING},
-	        {"needs_attention", EXIT_WARNING},
-	        {"failing", EXIT_CRITICAL},
-	        {"broken", EXIT_CRITICAL},
-	};
-
-	for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
-		if (strcmp(states[i].state, state) == 0)
-			return states[i].status;
-	}
-	return EXIT_FAILED;
-}
-
-enum exit_status status_exit_status(const json_t *view)
-{
-	static const char *const lists[] = {"warnings", "facts"};
-	enum exit_status status = exit_status_of_state(field_text(view, "state"));
-
-	for (size_t k = 0; k < ARRAY_COUNT(lists); k++) {
-		const json_t *list = json_object_get(view, lists[k]);
-
-		for (size_t i = 0; i < json_array_size(list); i++) {
-			const json_t *finding = json_array_get(list, i);
-
-			if (finding_type(finding_code_named(field_text(finding, "code")))->severity ==
-			        SEVERITY_FAILING)
-				return EXIT_CRITICAL;
-			if (status == EXIT_OK && field_flag(finding, "needs_action"))
-				status = EXIT_WARNING;
-		}
-	}
-	return status;
-}
+/* --- Reports --- */
 
 /* Prints meshd's answer to `status`, with the facts that root sees, and releases it. Returns the exit status.
  */
-static enum exit_status report_status(const struct cli *cli, json_t *view)
+static enum exit_status report_status(const struct cli *cli, render_fn *render, json_t *view)
 {
 	enum exit_status status;
 
@@ -98,7 +49,7 @@ static enum exit_status report_status(const struct cli *cli, json_t *view)
 	status = status_exit_status(view);
 	if (cli->is_explained)
 		annotate_status(view);
-	query_print(cli, render_status, view);
+	query_print(cli, render, view);
 	return status;
 }
 
@@ -126,7 +77,7 @@ static enum exit_status show_status(const struct cli *cli)
 	json_t *view;
 	enum exit_status status = query_fetch(cli, "status", 0, NULL, &view);
 
-	return status == EXIT_OK ? report_status(cli, view) : status;
+	return status == EXIT_OK ? report_status(cli, render_status, view) : status;
 }
 
 enum exit_status command_status(struct cli *cli)
@@ -152,8 +103,10 @@ static enum exit_status fail_unknown_address(const char *address, const char *do
 {
 	char remedy[1024];
 
-	snprintf(remedy, sizeof remedy, _("to find mail from that address, type: meshctl trace %s"), address);
-	return fail_as(ERROR_NOT_FOUND, remedy, _("no member claims %s, so no relay takes its mail"), domain);
+	snprintf(remedy, sizeof remedy, _("To find mail from that address, run:\n  meshctl trace %s"),
+	        address);
+	return fail_as(
+	        ERROR_NOT_FOUND, remedy, _("no member has added %s, so no relay accepts its mail"), domain);
 }
 
 /*
@@ -181,13 +134,18 @@ static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
 enum exit_status command_why(struct cli *cli)
 {
 	json_t *view;
-	enum exit_status status = fetch_domain(cli, &view);
+	enum exit_status status =
+	        cli->argc > 0 ? fetch_domain(cli, &view) : query_fetch(cli, "status", 0, NULL, &view);
 
 	if (status != EXIT_OK)
 		return status;
+	if (cli->argc == 0) {
+		report_status(cli, render_status_details, view);
+		return EXIT_OK;
+	}
 	report_domain(cli, view);
 	if (strchr(cli->argv[0], '@') != NULL)
-		print(_("That holds for the whole domain. To find a message, type: meshctl trace %s\n"),
+		print(_("\nThis applies to the whole domain. To find a message, run:\n  meshctl trace %s\n"),
 		        cli->argv[0]);
 	return EXIT_OK;
 }
@@ -228,7 +186,8 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 	if (status != EXIT_OK)
 		return status;
 	if (!cli->is_json)
-		fprintf(stderr, "%s\n", _("Testing now. This takes some seconds, at most two minutes."));
+		fprintf(stderr, "%s\n",
+		        _("Running tests. This usually takes a few seconds, and at most two minutes."));
 	for (unsigned i = 0; i < CHECK_POLLS_MAX && json_array_size(pending_tests(*view)) > 0; i++) {
 		json_t *before = *view;
 
@@ -244,8 +203,7 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 	for (size_t i = 0; i < json_array_size(pending_tests(*view)); i++) {
 		const char *test = json_string_value(json_array_get(pending_tests(*view), i));
 
-		print("  %s %s\n", _("no result in time:"),
-		        code_text_get(test_texts, test != NULL ? test : ""));
+		print("  %s %s\n", _("timed out:"), code_text_get(test_texts, test != NULL ? test : ""));
 	}
 	return EXIT_OK;
 }
@@ -266,7 +224,7 @@ enum exit_status command_check(struct cli *cli)
 		return status;
 	is_fresh = json_array_size(pending_tests(view)) == 0;
 	if (cli->argc == 0) {
-		status = report_status(cli, view);
+		status = report_status(cli, render_status, view);
 	} else {
 		json_decref(view);
 		if ((status = fetch_domain(cli, &view)) == EXIT_OK)

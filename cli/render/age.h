@@ -11,5 +11,5 @@ struct age_text {
 	char text[24];
 };
 
-/* Returns a text such as "42 s", "12 min", "1 h 50", "23 h" or "13 d". A negative duration is "0 s". */
+/* Returns a text such as "42s", "12min", "1h 50min", "23h" or "13d". A negative duration is "0s". */
 struct age_text age_text(int64_t seconds);

@@ -5,6 +5,7 @@
 
 #include "cli/i18n.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/headline.h"
 #include "cli/render/outage.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
@@ -180,17 +181,20 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 
 /* --- The text --- */
 
-/* Prints the headline of `finding`; if it has none, its first sentence. */
+/* Prints the finding's headline or, if it has none, its first sentence. */
 static void print_subject(FILE *out, const json_t *view, const json_t *finding)
 {
 	struct finding_text text = finding_text_new(view, finding);
-	const char *end = strstr(text.text, ". ");
+	bool has_headline = text.headline[0] != '\0';
+	bool is_critical = has_headline && status_exit_status(view) == EXIT_CRITICAL;
+	const char *subject = has_headline ? text.headline : text.text;
+	size_t length = strcspn(subject, "\n");
+	const char *period = memmem(subject, length, ". ", strlen(". "));
 
-	if (text.headline[0] != '\0')
-		fprintf(out, "%s\n", text.headline);
-	else
-		fprintf(out, "%.*s\n", end != NULL ? (int)(end + 1 - text.text) : (int)strlen(text.text),
-		        text.text);
+	if (period != NULL)
+		length = (size_t)(period + 1 - subject);
+	fprintf(out, "%s: %.*s\n", severity_word(is_critical ? EXIT_CRITICAL : EXIT_WARNING), (int)length,
+	        subject);
 	finding_text_free(&text);
 }
 
@@ -199,12 +203,15 @@ static void print_findings(FILE *out, const json_t *view)
 	const json_t *findings = json_object_get(view, "findings");
 
 	if (json_array_size(findings) == 0) /* they have just ended */
-		fprintf(out, "%s\n", _("THIS SERVER NEEDS YOU"));
+		fprintf(out, _("%s needs attention\n"), field_text(view, "name"));
 	else
 		print_subject(out, view, json_array_get(findings, 0));
 	for (size_t i = 0; i < json_array_size(findings); i++) {
 		fputc('\n', out);
-		finding_print(out, view, json_array_get(findings, i), 0, 2);
+		if (i == 0)
+			finding_print(out, view, json_array_get(findings, i), 0);
+		else
+			finding_print_item(out, view, json_array_get(findings, i));
 	}
 }
 
@@ -212,17 +219,18 @@ static void print_recovery(FILE *out, const json_t *view)
 {
 	json_t *headline = status_headline_new(view);
 
-	fprintf(out, "%s\n\n", _("The problem is over"));
-	fprintf(out, _("The state now: %s\n"), json_is_string(headline) ? json_string_value(headline) : "");
+	fprintf(out, "%s\n\n", _("Problem resolved"));
+	fprintf(out, _("Current status:\n  %s\n"),
+	        json_is_string(headline) ? json_string_value(headline) : "");
 	json_decref(headline);
 }
 
 static void print_test(FILE *out)
 {
-	fprintf(out, "%s\n\n", _("Alerts reach you here"));
+	fprintf(out, "%s\n\n", _("Test alert"));
 	print_wrapped(out, 0,
-	        _("This is only a test. It comes when you change alert_to or alert_command, and after an "
-	          "alert could not be sent."));
+	        _("Alerts are reaching you. This test is sent when you change alert_to or alert_command, and "
+	          "after an alert could not be sent."));
 }
 
 void render_alert(FILE *out, const json_t *view)
@@ -237,7 +245,7 @@ void render_alert(FILE *out, const json_t *view)
 	if (print_outage(out, view))
 		fputc('\n', out);
 	print_wrapped_with(out, 0,
-	        _("This is from the server %s. An alert never quotes other servers. For their replies, type "
-	          "there: meshctl status"),
+	        _("Sent by %s. For safety, alerts never quote replies from other servers. For full details, "
+	          "log in and run:\n  meshctl status"),
 	        field_text(view, "name"));
 }

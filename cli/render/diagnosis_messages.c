@@ -8,808 +8,938 @@
 #include "cli/render/messages.h"
 
 static const char dane_caveat[] =
-        N_("Caution: this machine can't validate the DNSSEC records of {domain}. If DANE protects its mail "
-           "today, the new MX ends that. Then wait until you have a pool with a DS record.");
+        N_("Caution: this machine cannot validate DNSSEC for {domain}. If the domain uses DANE, the new MX "
+           "record would disable it, so wait until you have a pool with a DS record.");
 
 static const char proxied_remedy[] =
-        N_("in the DNS of {domain}, look up the host of the MX {preference}. Switch its A and AAAA records "
-           "from \"Proxied\" to \"DNS only\".\nIf a website needs the proxy at that name, give the MX a name "
-           "of its own.\nThen type: meshctl check");
+        N_("In the DNS settings for {domain}, find the MX host with preference {preference} and switch its A "
+           "and AAAA records from \"Proxied\" to \"DNS only\". If a website needs the proxy on that name, "
+           "use a separate name for the MX host.\n"
+           "Then check again:\n"
+           "  meshctl check");
 
-static const char no_address_remedy[] =
-        N_("is {host} your server? Then give it an A record with its public address.\nIf it is mistyped, "
-           "correct it. A name without a final dot gets {domain} added.\nIf it is neither, {domain} does not "
-           "need this record: MX {preference} {host}\nThen type: meshctl check");
+static const char no_address_remedy[] = N_(
+        "If {host} is your server, add an A record with its public address. If the name is a typo, correct "
+        "it (without a trailing dot, {domain} is appended). Otherwise, you don't need this record:\n"
+        "  MX {preference} {host}\n"
+        "Then check again:\n"
+        "  meshctl check");
 
-static const char no_address_text[] = N_("{domain} also has the MX {preference} {host}. This machine finds "
-                                         "no public address for that host, so senders probably skip it.");
+static const char no_address_text[] =
+        N_("{domain} also has the record MX {preference} {host}. From here, that host does not resolve to a "
+           "public address, so senders probably skip it.");
 
 const struct message_template diagnosis_templates[] = {
 
-        /* Diagnoses of STAGE_MTA */
+        /* Diagnoses for STAGE_MTA */
         {
                 .code = "pending",
-                .headline = N_("YOUR MAIL SERVER IS BEING TESTED"),
-                .text = N_("meshd is testing your mail server. This takes some seconds."),
+                .headline = N_("still testing your mail server"),
+                .text = N_("meshd is testing your mail server. This takes a few seconds."),
         },
         {
                 .code = "pending",
                 .detail = "relays",
-                .headline = N_("YOUR FRIENDS ARE BEING ASKED"),
-                .text = N_("meshd asks your friends to relay for you. This takes some seconds."),
+                .headline = N_("waiting for your friends' relays"),
+                .text = N_(
+                        "meshd is asking your friends' servers to relay for you. This takes a few seconds."),
         },
         {
                 .code = "pending",
                 .detail = "dns",
-                .headline = N_("THE DNS OF {domain} IS BEING TESTED"),
-                .text = N_("meshd asks each name server of {domain}, and tests its other MX hosts."),
-                .quote = N_("The last attempt ended with:"),
+                .headline = N_("still testing DNS for {domain}"),
+                .text = N_("meshd is querying each name server for {domain} and testing the domain's other "
+                           "MX hosts."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "pending",
                 .detail = "inside_view",
-                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
-                .text = N_("The name server on this machine gives meshd an MX for {domain} that doesn't name "
-                           "you. Your relays report that it does name you. With split-horizon DNS that is "
-                           "normal, but meshd can't test what senders see."),
+                .headline = N_("cannot test DNS for {domain} from here"),
+                .text = N_("Your relays see the correct MX record for {domain}, but the name server on this "
+                           "machine returns a different one. This is normal with split-horizon DNS, but it "
+                           "means that meshd cannot test what senders see."),
         },
         {
                 .code = "pending",
                 .detail = "mx",
-                .headline = N_("YOUR MX IS BEING LOOKED UP"),
-                .text = N_("meshd asks the name servers of {domain}."),
-                .quote = N_("The last attempt ended with:"),
+                .headline = N_("still looking up your MX records"),
+                .text = N_("meshd is querying the name servers for {domain}."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "mta_down",
-                .headline = N_("YOUR MAIL SERVER DOESN'T ANSWER"),
-                .text = N_("Mail for {domain} can't be delivered. Your mail server doesn't answer."),
+                .headline = N_("your mail server is not responding"),
+                .text = N_(
+                        "Cannot deliver mail for {domain} to your mail server at {home_host}:{home_port}."),
                 .quote = N_("The error was:"),
-                .remedy = N_("{start_mta}\nIf it runs at another address or port, type: meshctl setup home "
-                             "HOST PORT"),
+                .impact = "{queueing}",
+                .remedy = N_("Restart the mail server, then check again:\n"
+                             "{if known_mta}  systemctl restart {mta_unit}\n"
+                             "  meshctl check\n"
+                             "If it has moved to another address or port, run:\n"
+                             "  meshctl setup home HOST PORT"),
         },
         {
                 .code = "mta_defers",
-                .headline = N_("YOUR MAIL SERVER DEFERS ALL MAIL"),
-                .text = N_(
-                        "Your mail server answers, but accepts no mail at present. Relays queue nothing "
-                        "while it answers. Senders keep their mail and try again, as a rule for some days."),
-                .quote = N_("Its reply was:"),
-                .remedy = N_("meshctl service log ingress    shows the replies of your mail server\nIts "
-                             "own log says why. When you have changed something, type: meshctl check\n"
-                             "If the repair takes days, make your relays queue. Type: meshctl service stop "
-                             "ingress"),
+                .headline = N_("your mail server is deferring all mail"),
+                .text = N_("Your mail server is running but is not accepting mail."),
+                .quote = N_("It replied:"),
+                .impact = N_("Relays do not queue mail as long as your server responds. Senders will retry, "
+                             "usually for a few days."),
+                .remedy = N_("Look for the cause in your mail server's log. To see its replies, run:\n"
+                             "  meshctl service log ingress\n"
+                             "Once you have fixed it, check again:\n"
+                             "  meshctl check\n"
+                             "If the repair will take days, make your relays queue your mail:\n"
+                             "  meshctl service stop ingress"),
         },
         {
                 .code = "mta_defers",
                 .detail = "occupied",
-                .headline = N_("CLIENTS OF ONE RELAY OCCUPY YOUR MAIL SERVER"),
-                .text = N_(
-                        "Your mail server takes no new mail. Clients of the relay {member} have connections "
-                        "to it, or wait for one. Their number: {count}. Anybody in the Internet can cause "
-                        "that, also through an honest relay. Other senders have to try again."),
-                .quote = N_("The last attempt ended with:"),
+                .headline = N_("connections through one relay are tying up your mail server"),
+                .text = N_("Your mail server is not accepting new mail. It has {connections} open or waiting "
+                           "through the relay {member}. Anyone on the Internet can cause this, even through "
+                           "an honest relay."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("Other senders will have to retry."),
         },
         {
                 .code = "mta_defers",
                 .detail = "reported",
-                .text = N_("{member} reports that your mail server defers messages for {domain}. They stay "
-                           "queued there, and are tried again. With greylisting that is normal."),
-                .quote = N_("{member} reports this reply:"),
+                .text = N_("{member} reports that your mail server is deferring mail for {domain}. This is "
+                           "normal with greylisting."),
+                .quote = N_("The reply, according to {member}:"),
+                .impact = N_("The mail stays queued at {member}, which will retry."),
         },
         {
                 .code = "mta_rejects_messages",
-                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
-                .text = N_("Your mail server has deferred several attempts in a row, and has accepted no "
-                           "message since. Their number: {count}. With greylisting, or if they were spam, "
-                           "that is normal."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("meshctl trace {domain}    shows them\nIf they are not spam, read the log of "
-                             "your mail server.\nDo its DNS resolver and its content filter work?"),
+                .headline = N_("your mail server deferred the most recent messages"),
+                .text = N_("Your mail server deferred the last {count} delivery attempts. This is normal if "
+                           "you use greylisting or the messages were spam."),
+                .quote = N_("The last attempt failed with:"),
+                .remedy = N_("To list the messages, run:\n"
+                             "  meshctl trace {domain}\n"
+                             "If they are not spam, check your mail server's log, DNS resolver and content "
+                             "filter."),
         },
         {
                 .code = "mta_rejects_messages",
                 .detail = "occupied",
-                .headline = N_("YOUR MAIL SERVER HAS DEFERRED THE LAST MESSAGES"),
-                .text = N_("Your mail server has deferred several attempts in a row. Meanwhile, clients of "
-                           "the relay {member} have connections to it, or wait for one. Their number: "
-                           "{count}. Anybody in the Internet can cause that, also through an honest relay."),
-                .quote = N_("The last attempt ended with:"),
+                .headline = N_("your mail server deferred the most recent messages"),
+                .text = N_("Your mail server deferred several delivery attempts in a row. It has "
+                           "{connections} open or waiting through the relay {member}. Anyone on the Internet "
+                           "can cause this, even through an honest relay."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "mta_rejects_messages",
                 .detail = "refused",
-                .headline = N_("YOUR MAIL SERVER HAS REFUSED THE LAST MESSAGES"),
-                .text = N_("Your mail server has refused several messages in a row, and has accepted none "
-                           "since. Their number: {count}. If they were spam, that is normal."),
+                .headline = N_("your mail server rejected the most recent messages"),
+                .text = N_("Your mail server rejected the last {count} messages. This is normal if they were "
+                           "spam."),
                 .quote = N_("Its last reply was:"),
         },
         {
                 .code = "mta_queue_stuck",
-                .headline = N_("MAIL IS STUCK IN YOUR SERVER'S QUEUE"),
-                .text = N_("Your mail server has accepted mail for {domain}, but has not put it into the "
-                           "mailboxes. Messages in its own queue: {count}."),
-                .quote = N_("It gives this reason:"),
-                .remedy = N_("repair what it names, such as a content filter or a full mailbox. mailq lists "
-                             "the messages.\nThen type: sendmail -q; meshctl check"),
+                .headline = N_("mail is stuck in your mail server's queue"),
+                .text = N_("Your mail server is accepting mail for {domain} but is not delivering it to the "
+                           "mailboxes. It has {messages} in its queue."),
+                .quote = N_("The reason given:"),
+                .remedy = N_("Fix the cause, such as a broken content filter or a full mailbox (mailq lists "
+                             "the messages). Then flush the queue and check again:\n"
+                             "  sendmail -q\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mta_queue_stuck",
                 .detail = "mailbox",
-                .text = N_("Your mail server could not deliver some mail for {domain}, and has queued it. "
-                           "Queued messages: {count}."),
-                .quote = N_("The reply was:"),
+                .text = N_("Your mail server could not deliver some mail for {domain}. It has {messages} in "
+                           "its queue."),
+                .quote = N_("The reason given:"),
         },
         {
                 .code = "mta_queue_stuck",
                 .detail = "held",
-                .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
-                .text = N_("Your mail server is putting all new mail for {domain} on hold. Queued messages: "
-                           "{count}. After fixing the filter, release them with postsuper -H ALL."),
+                .headline = N_("mail is on hold in your mail server's queue"),
+                .text = N_("Your mail server is putting all new mail for {domain} on hold. It has {messages} "
+                           "in its queue. After fixing the filter, release the mail:\n"
+                           "  postsuper -H ALL"),
         },
         {
                 .code = "mta_queue_held",
-                .headline = N_("MAIL IS ON HOLD IN YOUR SERVER'S QUEUE"),
-                .text = N_("Your mail server has accepted mail for {domain}, and a filter or a person has "
-                           "put some of it on hold. Messages in its own queue: {count}."),
-                .remedy = N_("look at them with mailq, and release them: with Postfix by postsuper -H ID, "
-                             "with Exim by exim -Mt ID.\nThen type: sendmail -q; meshctl check"),
+                .headline = N_("mail is on hold in your mail server's queue"),
+                .text = N_("A filter or an administrator put some mail for {domain} on hold. Your mail "
+                           "server has {messages} in its queue."),
+                .remedy = N_("Review the messages with mailq and release each one. For Postfix:\n"
+                             "  postsuper -H ID\n"
+                             "For Exim:\n"
+                             "  exim -Mt ID\n"
+                             "Then flush the queue and check again:\n"
+                             "  sendmail -q\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mta_queue_unknown",
-                .headline = N_("YOUR SERVER'S QUEUE CAN'T BE SEEN"),
-                .text = N_("meshd can't list the queue of your mail server. So it doesn't know whether "
-                           "accepted mail reaches the mailboxes."),
+                .headline = N_("cannot read your mail server's queue"),
+                .text = N_("meshd cannot list your mail server's queue, so it cannot tell whether accepted "
+                           "mail reaches the mailboxes."),
                 .quote = N_("The error was:"),
-                .remedy = N_("let the user meshd list the queue. With Postfix, add it to "
-                             "authorized_mailq_users.\nThen type: meshctl check"),
+                .remedy = N_("Allow the meshd user to list the queue. For Postfix, add it to "
+                             "authorized_mailq_users.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "disk_full",
-                .headline = N_("YOUR DISK IS FULL"),
-                .text = N_("The disk with {path} is full. Mail that needs space there is deferred."),
-                .remedy = N_("delete what you don't need. To see what is large, type: du -axh $(findmnt -no "
-                             "TARGET -T {path}) | sort -h | tail"),
+                .headline = N_("your disk is full"),
+                .text = N_("The file system containing {path} is full. Mail that needs space on it is being "
+                           "deferred."),
+                .remedy = N_("Find the largest files and delete what you don't need:\n"
+                             "  du -axh $(findmnt -no TARGET -T {path}) | sort -h | tail"),
         },
         {
                 .code = "mta_no_postmaster",
-                .headline = N_("YOUR MAIL SERVER DOESN'T ACCEPT POSTMASTER"),
-                .text = N_("Your mail server doesn't accept postmaster@{host}. So it may lack that domain, "
-                           "or be only half working. What it refuses is deferred meanwhile."),
-                .quote = N_("Its reply was:"),
-                .remedy = N_("add {host} to your mail server's own domains, and give postmaster@{host} a "
-                             "mailbox or an alias. If it has one, read the log of your mail server.\nIf the "
-                             "domain isn't yours, type: meshctl domain remove {host}"),
+                .headline = N_("your mail server is not accepting mail for postmaster"),
+                .text = N_("Your mail server does not accept postmaster@{host}. It may not be configured for "
+                           "that domain, or it may be only partly working."),
+                .quote = N_("It replied:"),
+                .impact = N_("Until this is fixed, mail that it rejects is deferred instead of bouncing."),
+                .remedy = N_("Add {host} to your mail server's domains and create a mailbox or alias for "
+                             "postmaster@{host}. If both exist already, check the mail server's log.\n"
+                             "If the domain is not yours, run:\n"
+                             "  meshctl domain remove {host}"),
         },
         {
                 .code = "own_relay_stuck",
-                .headline = N_("YOUR OWN RELAY DOESN'T DELIVER YOUR MAIL"),
-                .text = N_("Your own relay doesn't pass mail for {domain} to your mail server. Messages "
-                           "queued there: {count}."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("meshctl service restart ingress relay\nIf messages are on "
-                             "hold, type: meshctl queue release {domain}\nIf that doesn't help, type: "
-                             "meshctl service log relay"),
+                .headline = N_("the relay on this machine is not delivering your mail"),
+                .text = N_("The relay on this machine is not passing mail for {domain} to your mail server. "
+                           "It has {messages} in its queue."),
+                .quote = N_("The last attempt failed with:"),
+                .remedy = N_("Restart the ingress and the relay:\n"
+                             "  meshctl service restart ingress relay\n"
+                             "If messages are on hold, release them:\n"
+                             "  meshctl queue release {domain}\n"
+                             "If that doesn't help, check the log:\n"
+                             "  meshctl service log relay"),
         },
         {
                 .code = "no_tls_key",
-                .headline = N_("THIS SERVER HAS NO TLS KEY"),
-                .text = N_("meshd can't read its file tls.pem. Friends identify this server by that "
-                           "key."),
-                .remedy = N_("meshctl init    makes a new one, if the file is lost"),
+                .headline = N_("this server has no TLS key"),
+                .text = N_("meshd cannot read tls.pem, the key that identifies this server to your friends."),
+                .remedy = N_("If the file is lost, create a new one:\n"
+                             "  meshctl init"),
         },
         {
                 .code = "ingress_down",
                 .failure = "rescue-runs",
-                .headline = N_("YOUR MAIL IS BEING COPIED, NOT DELIVERED"),
-                .text = N_("On this server, meshctl rescue stands in for the ingress. Relays keep your mail "
-                           "queued. When that command ends, the ingress comes back by itself."),
-                .remedy = N_("wait, or press Ctrl-C where that command runs"),
+                .headline = N_("delivery is paused while a rescue copies your mail"),
+                .text = N_("The ingress is stopped while meshctl rescue is running, and will restart "
+                           "automatically afterward. Your mail stays queued at your relays."),
+                .remedy = N_("Wait for the rescue to finish, or press Ctrl-C in its terminal."),
         },
         {
                 .code = "ingress_down",
-                .headline = N_("YOUR INGRESS DOESN'T RUN"),
-                .text = N_("The ingress receives your mail from your relays, on port {port}. It doesn't run, "
-                           "or doesn't report. Relays queue your mail meanwhile."),
+                .headline = N_("your ingress is not running"),
+                .text = N_("The ingress, which receives mail from your relays on port {port}, is stopped or "
+                           "unresponsive."),
                 .quote = N_("The error was:"),
-                .remedy = N_("meshctl service restart ingress\nIf that doesn't help, type: meshctl service "
-                             "log ingress"),
+                .impact = "{queueing}",
+                .remedy = N_("Restart the ingress:\n"
+                             "  meshctl service restart ingress\n"
+                             "If that doesn't help, check the log:\n"
+                             "  meshctl service log ingress"),
         },
         {
                 .code = "ingress_down",
                 .detail = "no_rule",
-                .headline = N_("YOUR INGRESS HAS LOST ITS ROUTING RULE"),
-                .text = N_("That rule is missing, or another, such as a tunnel's, is ahead of it. Then the "
-                           "ingress can't show your mail server the sender's address. So it accepts nothing. "
-                           "Relays queue your mail meanwhile."),
+                .headline = N_("the routing rule for your ingress is not in effect"),
+                .text = N_("The ingress needs a routing rule to pass each sender's IP address to your mail "
+                           "server, and accepts no mail without it. The rule is missing, or another rule (a "
+                           "tunnel's, for example) takes priority."),
+                .impact = "{queueing}",
         },
         {
                 .code = "client_rewritten",
-                .headline = N_("YOUR FIREWALL HIDES THE SENDERS' ADDRESSES"),
-                .text = N_("A MASQUERADE or SNAT rule gives every sender an address of this machine. Your "
-                           "mail server may trust that address, and accept forged mail. So the ingress "
-                           "passes nothing on. Relays queue your mail meanwhile."),
-                .remedy = N_("find the rule: nft list ruleset; iptables -t nat -S\nLimit it to the outgoing "
-                             "interface: oifname eth0, or -o eth0.\nThen type: meshctl check"),
+                .headline = N_("your firewall is hiding senders' IP addresses"),
+                .text = N_("A MASQUERADE or SNAT rule makes all mail appear to come from this machine. Your "
+                           "mail server might trust that address and accept forged mail, so the ingress has "
+                           "stopped delivering."),
+                .impact = "{queueing}",
+                .remedy = N_("Find the rule with one of these commands:\n"
+                             "  nft list ruleset\n"
+                             "  iptables -t nat -S\n"
+                             "Restrict it to the outgoing interface, for example with \"oifname eth0\" or "
+                             "\"-o eth0\".\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "client_hidden_by_proxy",
-                .headline = N_("A PORT PROXY HIDES THE SENDERS' ADDRESSES"),
-                .text = N_("Only a port proxy, such as docker-proxy, leads to your mail server at port "
-                           "{home_port}. There every sender has the proxy's address. So honest mail fails "
-                           "SPF, or forged mail passes. The ingress passes nothing on. Relays queue your "
-                           "mail meanwhile."),
-                .remedy = N_("if the port is published at 127.0.0.1, write 0.0.0.0 in its place, and start "
-                             "the container anew.\n"
-                             "If it is not, restart Docker, which restores its firewall rules: "
-                             "systemctl restart docker\n"
-                             "If your server can never see the senders, as in a rootless container, type: "
-                             "meshctl setup home {home} hidden"),
+                .headline = N_("a port proxy is hiding senders' IP addresses"),
+                .text = N_(
+                        "Your mail server on port {home_port} is reachable only through a port proxy such as "
+                        "docker-proxy, so all mail appears to come from the proxy. The ingress has stopped "
+                        "delivering, because legitimate mail would fail SPF or forged mail would pass."),
+                .impact = "{queueing}",
+                .remedy = N_(
+                        "If the port is published on 127.0.0.1, change that to 0.0.0.0 and recreate the "
+                        "container.\n"
+                        "If not, restart Docker to restore its firewall rules:\n"
+                        "  systemctl restart docker\n"
+                        "If your server can never see senders' addresses, as in a rootless container, run:\n"
+                        "  meshctl setup home {home} hidden"),
         },
         {
                 .code = "client_blocked",
-                .headline = N_("SENDERS CAN'T REACH YOUR MAIL SERVER"),
-                .text = N_("Your mail server greets this machine at port {home_port}, but not a client with "
-                           "a foreign address. The ingress connects from the sender's address, over the "
-                           "interface lo. Relays queue your mail meanwhile."),
+                .headline = N_("senders cannot reach your mail server"),
+                .text = N_("Your mail server on port {home_port} responds to local addresses but not to "
+                           "external ones. This blocks the ingress, which connects over the loopback "
+                           "interface (lo) using the sender's IP address."),
                 .quote = N_("The error was:"),
-                .remedy = N_("let your firewall accept all packets on lo, not only those of 127.0.0.0/8.\n"
-                             "To get the command, type: meshctl doctor"),
+                .impact = "{queueing}",
+                .remedy = N_("Your firewall must accept all packets on lo, not just those from 127.0.0.0/8. "
+                             "For the exact command, run:\n"
+                             "  meshctl doctor"),
         },
         {
                 .code = "identity_cloned",
-                .headline = N_("A COPY OF THIS SERVER RUNS SOMEWHERE"),
-                .text = N_("Another machine has the same key as this one. Some of your mail may go there."),
-                .remedy = N_("on the other machine type: meshctl service stop meshd ingress\n{if "
-                             "known_vpn}And on the other machine type: meshctl service stop vpn\n{if "
-                             "foreign_vpn}And stop its VPN."),
+                .headline = N_("a copy of this server is running elsewhere"),
+                .text = N_(
+                        "Another machine is using this server's key and may be receiving some of your mail."),
+                .remedy = N_("On the other machine, run:\n"
+                             "  {remote}meshctl service stop meshd ingress\n"
+                             "{if known_vpn}  {remote}meshctl service stop vpn\n"
+                             "{if external_vpn}Stop its VPN too."),
         },
         {
                 .code = "vpn_down",
-                .headline = N_("YOUR VPN IS DOWN"),
-                .text = N_("This machine doesn't have its VPN address, {vpn_address}. Relays queue your mail "
-                           "meanwhile."),
-                .remedy = N_("{if known_vpn}meshctl service restart vpn\n{if foreign_vpn}start your VPN.\nIf "
-                             "it has another address, type: meshctl config set vpn_address ADDRESS"),
+                .headline = N_("your VPN is down"),
+                .text = N_("No interface on this machine has the VPN address {vpn_address}."),
+                .impact = "{queueing}",
+                .remedy = N_("{if known_vpn}Restart the VPN:\n"
+                             "{if known_vpn}  meshctl service restart vpn\n"
+                             "{if external_vpn}Start your VPN.\n"
+                             "If the address has changed, run:\n"
+                             "  meshctl config set vpn_address ADDRESS"),
         },
 
-        /* Diagnoses of STAGE_RELAYS */
+        /* Diagnoses for STAGE_RELAYS */
         {
                 .code = "offline",
-                .headline = N_("THIS MACHINE APPEARS TO BE OFFLINE"),
+                .headline = N_("this machine appears to be offline"),
                 .text = N_("No friend is reachable, and DNS lookups are failing. Relays that are up will "
                            "queue your mail until the connection is back."),
-                .remedy = N_("check this machine's Internet connection and your router.\nIf the connection "
-                             "works, check that this machine can look up {domain}."),
+                .remedy = N_("Check this machine's Internet connection and your router.\n"
+                             "If the connection works, check that this machine can look up {domain}."),
         },
         {
                 .code = "no_friends",
-                .headline = N_("YOU HAVE NO FRIEND YET"),
-                .text = N_("You and a friend give each other the line that meshctl key prints."),
-                .remedy = N_("meshctl friend add    and paste the line of your friend"),
+                .headline = N_("you have not added a friend yet"),
+                .text = N_("You need to exchange key lines with a friend who will relay your mail."),
+                .remedy = N_("Print your key line and send it to your friend:\n"
+                             "  meshctl key\n"
+                             "Then run this and paste your friend's key line:\n"
+                             "  meshctl friend add"),
         },
         {
                 .code = "key_not_accepted",
-                .headline = N_("{member} DOESN'T KNOW YOUR KEY YET"),
-                .text = N_("Friends exchange keys: {member} needs yours, too."),
-                .remedy = N_("give {member} the line that meshctl key prints. Ask {member} to type: meshctl "
-                             "friend add"),
+                .headline = N_("{member} has not added your key yet"),
+                .text = N_("You have added {member} as a friend, but {member} needs to add you too."),
+                .remedy = N_("Print your key line and send it to {member}:\n"
+                             "  meshctl key\n"
+                             "Ask {member} to run this and paste the line:\n"
+                             "  {remote}meshctl friend add"),
         },
         {
                 .code = "relay_not_connected",
-                .headline = N_("{member} IS NOT CONNECTED"),
-                .text = N_("There is no connection to {member}: {detail}. If it is up, it queues your mail "
-                           "meanwhile."),
-                .remedy = N_("ask your friends to type: meshctl doctor\n{if known_vpn}If nothing is wrong "
-                             "there, type here: meshctl service restart vpn\n{if foreign_vpn}If nothing is "
-                             "wrong there, restart your VPN.\nIf {member} has a new address, or has never "
-                             "connected, paste its current key line into: meshctl friend add"),
+                .headline = N_("{member} is not connected"),
+                .text = N_("Cannot connect to {member}: {detail}. If that relay is up, it is queuing your "
+                           "mail."),
+                .remedy = N_("Ask your friends to run:\n"
+                             "  {remote}meshctl doctor\n"
+                             "{if known_vpn}If they find nothing wrong, restart your VPN:\n"
+                             "{if known_vpn}  meshctl service restart vpn\n"
+                             "{if external_vpn}If they find nothing wrong, restart your VPN.\n"
+                             "If {member} has a new address or has never connected, run this and paste their "
+                             "current key line:\n"
+                             "  meshctl friend add"),
         },
         {
                 .code = "relay_not_allowed",
-                .headline = N_("NO FRIEND MAY CARRY YOUR MAIL YET"),
-                .text = N_("{member} offers to be your relay, but you have not allowed it. A relay can read "
-                           "the mail that it carries."),
-                .remedy = N_("meshctl friend allow {handle}    if you trust {member} with your mail"),
+                .headline = N_("you have not allowed any friend to relay your mail"),
+                .text = N_("{member} is offering to relay for you and needs your permission. A relay can "
+                           "read the mail that passes through it."),
+                .remedy = N_("If you trust {member} with your mail, run:\n"
+                             "  meshctl friend allow {handle}"),
         },
         {
                 .code = "no_relay_offered",
-                .headline = N_("NO FRIEND RELAYS YET"),
-                .text = N_("Your friends are connected, but none of them is a relay."),
-                .remedy = N_("ask a friend with a public address to type: meshctl setup relay"),
+                .headline = N_("you have no relay yet"),
+                .text = N_("Your friends are connected, but none of them runs a relay."),
+                .remedy = N_("Ask a friend with a public IP address to run:\n"
+                             "  {remote}meshctl setup relay"),
         },
         {
                 .code = "no_relay_offered",
                 .detail = "none_fixed",
-                .headline = N_("NO FRIEND WITH A FIXED ADDRESS RELAYS"),
-                .text = N_("Without a pool, you set the addresses of your MX by hand. That needs a relay "
-                           "with a fixed address. Yours have addresses that change, or they are draining."),
+                .headline = N_("you have no relay with a static IP address"),
+                .text = N_(
+                        "Without a pool, you enter your relays' addresses in DNS by hand, so you need a "
+                        "relay with a static address. All of yours have dynamic addresses or are draining."),
         },
 
-        /* Diagnoses of STAGE_DNS */
+        /* Diagnoses for STAGE_DNS */
         {
                 .code = "domain_ns_faulty",
-                .headline = N_("THE NAME SERVERS OF {domain} DON'T ANSWER"),
-                .text = N_("No name server of {domain} answers this machine, and its resolver has no MX "
-                           "either. Senders that get no answer try again for some days."),
+                .headline = N_("the name servers for {domain} are not responding"),
+                .text = N_("This machine cannot get the MX records for {domain}, either from the domain's "
+                           "name servers or from its own resolver."),
                 .quote = N_("The error was:"),
-                .remedy = N_("report this to the provider where you edit the DNS of {domain}. Are the name "
-                             "servers your own? Then repair them.\nThen type: meshctl check"),
+                .impact = N_("Senders that get no answer will retry for a few days."),
+                .remedy = N_("Contact the DNS provider for {domain}, or fix the name servers if you run them "
+                             "yourself.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "domain_ns_faulty",
                 .detail = "disagree",
-                .headline = N_("THE NAME SERVERS OF {domain} DISAGREE"),
-                .text = N_("The name server {host} gives other MX records for {domain} than the rest. Each "
-                           "sender asks only one. After a change that is normal for some minutes."),
-                .quote = N_("{host} answers:"),
+                .headline = N_("the name servers for {domain} disagree"),
+                .text = N_("{host} returns different MX records for {domain} than the other name servers. "
+                           "Senders may get either answer. This is normal for a few minutes after a change."),
+                .quote = N_("{host} returns:"),
         },
         {
                 .code = "domain_ns_faulty",
                 .detail = "one_down",
-                .headline = N_("A NAME SERVER OF {domain} DOESN'T ANSWER"),
-                .text = N_("{host}, a name server of {domain}, doesn't answer. Senders ask another. But "
-                           "relays need the answers of two name servers to trust your MX."),
+                .headline = N_("a name server for {domain} is not responding"),
+                .text = N_("{host}, a name server for {domain}, is not responding."),
                 .quote = N_("The error was:"),
+                .impact = N_("Senders will try another one, but relays need answers from two name servers to "
+                             "trust your MX record."),
         },
         {
                 .code = "dns_only_by_resolver",
-                .headline = N_("THE DNS OF {domain} CAN'T BE TESTED FROM HERE"),
-                .text = N_("No name server of {domain} answers this machine, but its resolver has an MX for "
-                           "it. That may come from a cache, or from an inside view of your network. So meshd "
-                           "doesn't know what senders see."),
+                .headline = N_("cannot test DNS for {domain} from here"),
+                .text = N_("This machine cannot reach the name servers for {domain}. Its resolver returns an "
+                           "MX record, but that may be cached or internal to your network, so meshd cannot "
+                           "tell what senders see."),
                 .quote = N_("The error was:"),
-                .remedy = N_(
-                        "let this machine reach port 53 on the Internet, by UDP and TCP. If it can, report "
-                        "this to the provider where you edit the DNS of {domain}.\nThen type: meshctl check"),
+                .remedy = N_("Allow outgoing connections to port 53 (UDP and TCP). If they are already "
+                             "allowed, contact the DNS provider for {domain}.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "domain_bogus",
-                .headline = N_("THE DNSSEC SIGNATURES OF {domain} ARE NOT VALID"),
-                .text = N_("{domain} has a DS record, but {host} gives no signatures that are valid for it "
-                           "now. Senders that validate can't look up your MX there. They try again for some "
-                           "days, and then the mail bounces."),
-                .remedy = N_("is this machine's clock right? Then sign the zone again, or report this to its "
-                             "DNS provider. After a change of provider, the registrar needs the new DS "
-                             "record.\nThen type: meshctl check"),
+                .headline = N_("the DNSSEC signatures for {domain} are invalid"),
+                .text = N_("{domain} has a DS record, but {host} is not serving valid signatures for it."),
+                .impact = N_("Senders that validate DNSSEC cannot get your MX records from that server. They "
+                             "will retry for a few days, then bounce the mail."),
+                .remedy =
+                        N_("Check this machine's clock. If it is correct, re-sign the zone or contact your "
+                           "DNS provider. If you changed providers, give your registrar the new DS record.\n"
+                           "Then check again:\n"
+                           "  meshctl check"),
         },
         {
                 .code = "domain_bogus",
                 .detail = "expired",
-                .headline = N_("THE DNSSEC SIGNATURES OF {domain} HAVE EXPIRED"),
-                .text = N_("The DNSSEC signatures that {host} gives for {domain} expired at {expired}. "
-                           "Senders that validate can't look up your MX there. They try again for some days, "
-                           "and then the mail bounces."),
+                .headline = N_("the DNSSEC signatures for {domain} have expired"),
+                .text = N_("The DNSSEC signatures that {host} serves for {domain} expired on {expired}."),
+                .impact = N_("Senders that validate DNSSEC cannot get your MX records from that server. They "
+                             "will retry for a few days, then bounce the mail."),
         },
         {
                 .code = "pool_not_delegated",
-                .headline = N_("{pool} IS NOT DELEGATED"),
-                .text = N_("{parent} has no NS records for {pool} yet. Until it has, don't use a name in "
-                           "{pool} as an MX. The mail would bounce."),
-                .remedy = N_("check that your friends have the same name in meshd.conf. If so, on a server "
-                             "that publishes it: meshctl setup publisher"),
+                .headline = N_("{pool} is not delegated"),
+                .text = N_("{parent} has no NS records for {pool} yet. Until it does, don't point an MX "
+                           "record at the pool, or mail will bounce."),
+                .remedy = N_("Check that your friends have the same pool name in meshd.conf. Then run this "
+                             "on a publisher:\n"
+                             "  {remote}meshctl setup publisher"),
         },
         {
                 .code = "pool_down",
-                .headline = N_("THE NAME SERVERS OF {pool} DON'T ANSWER"),
-                .text = N_("Mail for the whole community stays queued at the senders."),
+                .headline = N_("the name servers for {pool} are not responding"),
+                .text = N_("No name server for {pool} is responding."),
                 .quote = N_("The error was:"),
-                .remedy = N_("{ask}meshctl setup publisher\nIf the name servers of {parent} don't answer either, "
-                             "tell the friend who has that domain."),
-                .unknown_member = N_("the friends who publish the zone"),
+                .impact = N_("Mail for the whole community is waiting in senders' queues."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl setup publisher\n"
+                             "If the name servers for {parent} are down too, tell that domain's owner."),
+                .own_remedy = N_("Set up your name server again:\n"
+                                 "  meshctl setup publisher\n"
+                                 "If the name servers for {parent} are down too, tell that domain's owner."),
+                .unknown_member = N_("each publisher"),
         },
         {
                 .code = "ds_wrong",
-                .headline = N_("SENDERS REJECT THE SIGNATURES OF YOUR POOL"),
-                .text = N_("{pool} has a DS record, but no name server has a copy that validates. Senders "
-                           "who check DNSSEC defer the mail of all members. Some bounce it after a day."),
-                .remedy = "meshctl dnssec",
+                .headline = N_("your pool is failing DNSSEC validation"),
+                .text = N_("{pool} has a DS record, but none of its name servers passes validation. Senders "
+                           "that validate DNSSEC are deferring mail for all members, and some will bounce it "
+                           "after a day."),
+                .remedy = N_("For instructions, run:\n"
+                             "  meshctl dnssec"),
                 .unknown_member = N_("a former publisher"),
         },
         {
                 .code = "ds_wrong",
                 .detail = "missing",
-                .text = N_("No DS record names the key of the name server {host}. Resolvers that validate "
-                           "reject its answers, and some don't try another server."),
+                .text = N_("No DS record matches the key used by the name server {host}. Validating "
+                           "resolvers reject its answers, and some don't try another server."),
         },
         {
                 .code = "ds_wrong",
                 .detail = "unknown_key",
-                .text = N_(
-                        "{parent} has a DS record for {pool} whose key no publisher has. If it is mistyped, "
-                        "a name server fails. If it is somebody else's, that key can forge the zone."),
+                .text = N_("{parent} has a DS record for {pool} that does not match any publisher's key. If "
+                           "it is a typo, one name server will fail validation. If the key is someone "
+                           "else's, they can forge the zone."),
         },
         {
                 .code = "ds_wrong",
                 .detail = "unused",
-                .text = N_("{parent} still has a DS record for the key of {member}, who runs no name server "
-                           "of {pool}. That key can still sign the zone."),
+                .text = N_("{parent} still has a DS record for {member}, who does not run a name server for "
+                           "{pool}. That key can still sign the zone."),
         },
         {
                 .code = "ns_misleads",
-                .headline = N_("A NAME SERVER SENDS YOUR MAIL TO A FOREIGN ADDRESS"),
+                .headline = N_("a name server is directing your mail to the wrong address"),
                 .text = N_(
-                        "The name server {host} gives the address {address} for {mx}. That is none of your "
-                        "relays. Whoever has that address can receive your mail. If it is a publisher's, "
-                        "that name server may have an old copy, or its publisher doesn't know you."),
-                .remedy = N_("ask who runs {host} to type: meshctl doctor\nIf no member runs it, check the "
-                             "setting pool. It must name a zone of its own, which only meshd fills.\nUntil "
-                             "then, use your old MX in place of {mx}"),
-                .removal = N_("ask who runs {host} to type: meshctl doctor\nIf that doesn't help, ask the "
-                              "friend who has the domain {parent} to delete this DNS record: {pool}. NS "
-                              "{host}.\nUntil then, use your old MX in place of {mx}"),
+                        "The name server {host} resolves {mx} to {address}, which is not one of your relays. "
+                        "Whoever has that address can receive your mail. If it is a publisher's address, the "
+                        "name server may have a stale zone, or its publisher may not know about you."),
+                .remedy = N_("Ask the operator of {host} to run:\n"
+                             "  {remote}meshctl doctor\n"
+                             "If no member runs that server, check the pool setting. It must be a dedicated "
+                             "zone that only meshd manages.\n"
+                             "Until this is fixed, use your old MX host instead of {mx}."),
+                .removal = N_("Ask the operator of {host} to run:\n"
+                              "  {remote}meshctl doctor\n"
+                              "If that doesn't help, ask the owner of {parent} to delete this DNS record:\n"
+                              "  {pool}. NS {host}.\n"
+                              "Until this is fixed, use your old MX host instead of {mx}."),
         },
         {
                 .code = "ns_misleads",
                 .detail = "no_address",
-                .headline = N_("A NAME SERVER DOESN'T KNOW YOUR MX"),
-                .text = N_("The name server {host} has no address for {mx}. Mail bounces when its sender "
-                           "asks that server."),
+                .headline = N_("a name server has no address for your MX host"),
+                .text = N_("The name server {host} has no address for {mx}. Mail bounces whenever a sender "
+                           "queries that server."),
         },
 
-        /* Diagnoses of STAGE_MX */
+        /* Diagnoses for STAGE_MX */
         {
                 .code = "mx_absent",
                 .failure = "alias",
-                .headline = N_("{domain} IS AN ALIAS"),
-                .text = N_("{domain} is a CNAME, or matches a wildcard that is one. An alias can have no MX "
-                           "record of its own."),
-                .remedy = N_("in the DNS of {domain}, replace the CNAME by the A, AAAA and MX records of its "
-                             "target.\nThen type: meshctl check"),
+                .headline = N_("{domain} is an alias (CNAME)"),
+                .text = N_("{domain} is a CNAME or matches a wildcard CNAME, so it cannot have its own MX "
+                           "record."),
+                .remedy = N_(
+                        "Replace the CNAME for {domain} with copies of its target's A, AAAA and MX records.\n"
+                        "Then check again:\n"
+                        "  meshctl check"),
         },
         {
                 .code = "mx_absent",
-                .headline = N_("{domain} HAS NO MX YET"),
-                .text = N_("Without an MX, mail goes to the address of {domain} itself. That ends with the "
-                           "first MX."),
-                .remedy = N_("add in the DNS of {domain}:\n{records}{own_mx}{domain}. MX 50 {mx}.\nThen "
-                             "type: meshctl check"),
+                .headline = N_("{domain} has no MX record yet"),
+                .text = N_("Without an MX record, senders deliver to the address of {domain} itself. They "
+                           "will stop doing so once you add one."),
                 .caveat = dane_caveat,
+                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
+                             "{records}{own_mx}  {domain}. MX 50 {mx}.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mx_elsewhere",
-                .headline = N_("THE MX OF {domain} DOESN'T NAME YOUR RELAYS YET"),
-                .text = N_("The MX is {preference} {host}. Add another MX. Keep the old record only if "
-                           "senders can reach that host on port 25."),
-                .remedy = N_("add in the DNS of {domain}:\n{records}{domain}. MX {backup} {mx}.\nThen type: "
-                             "meshctl check"),
-                .removal = N_(
-                        "delete this record in the DNS of {domain}: MX {preference} {host}\nAnd add in the "
-                        "DNS of {domain}:\n{records}{domain}. MX {backup} {mx}.\nThen type: meshctl check"),
+                .headline = N_("the MX record for {domain} does not point to your relays yet"),
+                .text = N_("The current record is MX {preference} {host}. You need another one for your "
+                           "relays. Keep the old record only if senders can reach that host on port 25."),
                 .caveat = dane_caveat,
+                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
+                             "{records}  {domain}. MX {backup} {mx}.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
+                .removal = N_("In the DNS zone for {domain}, delete this record:\n"
+                              "  MX {preference} {host}\n"
+                              "Add the following in its place:\n"
+                              "{records}  {domain}. MX {backup} {mx}.\n"
+                              "Then check again:\n"
+                              "  meshctl check"),
         },
         {
                 .code = "mx_elsewhere",
                 .detail = "refuses",
-                .headline = N_("AN MX OF {domain} REFUSES YOUR MAIL"),
-                .text = N_("The MX is {preference} {host}, and takes no mail for postmaster@{domain}. A new "
-                           "or parked domain often has such a record. While it stays, senders bounce your "
-                           "mail, and try no other MX."),
-                .quote = N_("The test ended with:"),
+                .headline = N_("an MX host for {domain} is rejecting your mail"),
+                .text = N_("The current record is MX {preference} {host}, which does not accept mail for "
+                           "postmaster@{domain}. New and parked domains often have a record like this."),
+                .quote = N_("The test failed with:"),
+                .impact = N_("Mail rejected there bounces, because senders do not try another MX host."),
         },
         {
                 .code = "mx_wrong_name",
                 .failure = "proxied",
-                .headline = N_("AN MX HOST OF {domain} IS PROXIED"),
-                .text = N_(
-                        "Senders get the MX {preference} {host}. Cloudflare makes up such a name if the host "
-                        "of an MX is proxied. Relays accept your mail only if the MX itself has your name."),
+                .headline = N_("an MX host for {domain} is proxied"),
+                .text = N_("Senders see the record MX {preference} {host}. Cloudflare generates such names "
+                           "for proxied MX hosts. Relays accept your mail only if the record points directly "
+                           "to your MX name."),
                 .remedy = proxied_remedy,
         },
         {
                 .code = "mx_wrong_name",
-                .headline = N_("THE MX OF {domain} DOES NOT NAME YOU"),
-                .text = N_("The MX is {preference} {host}. That is not the name of this server. If it is "
-                           "mistyped, mail sent there is deferred, and bounces after some days. If it is the "
-                           "name of your old server, whoever has that server can get your mail."),
-                .remedy = N_("in the DNS of {domain} change this MX to:\n{records}{domain}. MX {preference} "
-                             "{mx}.\nThen type: meshctl check"),
+                .headline = N_("the MX record for {domain} points to the wrong name"),
+                .text = N_("The record is MX {preference} {host}, which is not this server's MX name. If it "
+                           "is a typo, mail sent there is deferred and bounces after a few days. If it is "
+                           "your old server's name, whoever has that server can receive your mail."),
+                .remedy = N_("In the DNS zone for {domain}, replace that record with:\n"
+                             "{records}  {domain}. MX {preference} {mx}.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mx_wrong_name",
                 .detail = "missing_dot",
-                .headline = N_("YOUR MAIL BOUNCES NOW. END THE NAME WITH A DOT"),
-                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
-                           "added to it."),
+                .headline = N_("mail is bouncing because your MX record needs a trailing dot"),
+                .text = N_("The record is MX {preference} {host}. The name was entered without a trailing "
+                           "dot, so {domain} was appended."),
         },
         {
                 .code = "mx_wrong_name",
                 .detail = "backup_missing_dot",
-                .headline = N_("THE MX OF {domain} LACKS ITS FINAL DOT"),
-                .text = N_("The MX is {preference} {host}. The name had no dot at its end, so {domain} was "
-                           "added to it. Mail still arrives through the other MX."),
+                .headline = N_("an MX record for {domain} needs a trailing dot"),
+                .text = N_("The record is MX {preference} {host}. The name was entered without a trailing "
+                           "dot, so {domain} was appended."),
+                .impact = N_("Mail still arrives through your other MX host."),
         },
         {
                 .code = "mx_wrong_name",
                 .detail = "alias",
-                .headline = N_("THE MX OF {domain} IS AN ALIAS"),
-                .text = N_("The MX is {preference} {host}. That is a CNAME that leads to relays. They accept "
-                           "mail only if the MX itself has your name. So they defer it, and it bounces after "
-                           "some days."),
+                .headline = N_("the MX record for {domain} points to an alias"),
+                .text = N_("The record is MX {preference} {host}, and that host is a CNAME. Relays accept "
+                           "your mail only if the record points directly to your MX name. They are deferring "
+                           "it, and it will bounce after a few days."),
         },
         {
                 .code = "mx_wrong_name",
                 .detail = "other_member",
-                .headline = N_("YOUR MX NAMES {member}, NOT YOU"),
-                .text = N_("The MX of {domain} is {preference} {host}. That is the name of another member. "
-                           "Mail sent there doesn't reach you."),
+                .headline = N_("your MX record points to {member} instead of you"),
+                .text = N_("{domain} has the record MX {preference} {host}, which is another member's MX "
+                           "name. Mail sent there does not reach you."),
         },
         {
                 .code = "mx_addresses_wrong",
-                .headline = N_("YOUR MX HAS AN ADDRESS THAT IS NO RELAY'S"),
-                .text = N_("Your MX {host} has the address {address}. That is none of your relays. Whoever "
-                           "has that address can receive your mail, or bounce it. If a relay has moved "
-                           "there, paste its new key line into meshctl friend add instead of changing DNS."),
-                .remedy =
-                        N_("give {host} these addresses, and no others:\n{records}Then type: meshctl check"),
+                .headline = N_("your MX points to an address that is not one of your relays"),
+                .text = N_("Your MX host {host} resolves to {address}. Whoever has that address can receive "
+                           "or bounce your mail. If one of your relays has moved there, leave DNS as it is "
+                           "and paste the relay's new key line into:\n"
+                           "  meshctl friend add"),
+                .remedy = N_("To correct DNS, replace all address records for {host} with:\n"
+                             "{records}Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "wrong_host",
-                .headline = N_("YOUR MX HAS AN ADDRESS THAT IS NO RELAY'S"),
-                .text = N_("Your MX {host} has the address {address}. {member} no longer answers there. "
-                           "Whoever has that address can receive your mail, or bounce it."),
+                .headline = N_("your MX points to an address that is not one of your relays"),
+                .text = N_("Your MX host {host} resolves to {address}, where {member} no longer responds. "
+                           "Whoever has that address can receive or bounce your mail."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "none",
-                .headline = N_("YOUR MX HAS NO ADDRESS"),
-                .text = N_("Your MX {host} has no A record. Senders skip it. If they find no other MX, the "
-                           "mail bounces."),
+                .headline = N_("your MX host has no address"),
+                .text = N_("Your MX host {host} has no A record, so senders skip it. Unless you have another "
+                           "MX host, your mail bounces."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "missing",
-                .text = N_("{member} relays for you, but your MX {host} lacks its address. So it gets none "
-                           "of your mail."),
+                .text = N_("Your relay {member} is not receiving any of your mail. Your MX host {host} has "
+                           "no A record for it."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "draining",
-                .text = N_("{member} is draining, or wants to leave. Your MX {host} still has its address, "
-                           "{address}. If {member} is back soon, you need not change that."),
+                .text = N_("{member} is draining or about to leave. Your MX host {host} still resolves to "
+                           "its address, {address}. You can ignore this if {member} will be back soon."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "dynamic",
-                .text = N_("Your MX {host} has the address of {member}, {address}. That address can change, "
-                           "and then somebody else may get your mail."),
+                .text = N_("Your MX host {host} resolves to {member}'s dynamic address, {address}. When that "
+                           "address changes, someone else may receive your mail."),
         },
         {
                 .code = "pool_not_configured",
-                .headline = N_("{domain} NEEDS A POOL"),
-                .text = N_("DANE protects the mail for {domain} today. An MX without TLSA records would end "
-                           "that. Your relays have those only in a pool: a signed zone that two of you "
-                           "publish. Your mail arrives as before."),
-                .remedy = N_("agree with your friends on a name for the pool, such as "
-                             "mx.libre.example.\nWith that name, type: meshctl config set pool NAME"),
+                .headline = N_("{domain} needs a pool"),
+                .text = N_("{domain} is protected by DANE, and an MX host without TLSA records would remove "
+                           "that protection. Relays have TLSA records only in a pool, a signed DNS zone that "
+                           "two members publish."),
+                .impact = N_("For now, your mail arrives as before."),
+                .remedy = N_("Agree with your friends on a name for the pool, such as mx.libre.example, then "
+                             "run:\n"
+                             "  meshctl config set pool NAME"),
         },
         {
                 .code = "mx_would_lose_dane",
-                .headline = N_("DON'T CHANGE THE MX OF {domain} YET"),
-                .text = N_("DANE protects the mail for {domain} today. {pool} has no DS record, so an MX in "
-                           "it would end that. Your mail arrives as before."),
-                .remedy = N_("ask the friends who publish the zone to type: meshctl dnssec"),
+                .headline = N_("don't change the MX record for {domain} yet"),
+                .text = N_("{domain} is protected by DANE. {pool} has no DS record, so pointing an MX record "
+                           "at it would remove that protection."),
+                .impact = N_("For now, your mail arrives as before."),
+                .remedy = N_("Ask each publisher to run:\n"
+                             "  {remote}meshctl dnssec"),
         },
         {
                 .code = "mx_sts_policy",
-                .headline = N_("DON'T CHANGE THE MX OF {domain} YET"),
-                .text = N_("{domain} has an MTA-STS policy. Senders such as Gmail deliver only to the hosts "
-                           "that it names. The doctor reads it, and prints each step. Your mail arrives as "
-                           "before."),
-                .remedy = "meshctl doctor",
+                .headline = N_("don't change the MX record for {domain} yet"),
+                .text = N_("{domain} has an MTA-STS policy, so senders such as Gmail deliver only to the "
+                           "hosts listed in it."),
                 .caveat = dane_caveat,
+                .impact = N_("For now, your mail arrives as before."),
+                .remedy = N_("To check the policy and see what to change, run:\n"
+                             "  meshctl doctor"),
         },
         {
                 .code = "mx_sts_uncovered",
-                .headline = N_("THE MTA-STS POLICY OF {domain} MAY STOP YOUR MAIL"),
-                .text = N_("{domain} has an MTA-STS policy, and its only MX can have no certificate. If the "
-                           "policy says \"enforce\", senders such as Gmail cannot deliver to you. If it says "
-                           "\"none\", delete the TXT record _mta-sts.{domain} when its max_age is over."),
-                .remedy = "meshctl doctor",
+                .headline = N_("the MTA-STS policy for {domain} may be blocking your mail"),
+                .text = N_("{domain} has an MTA-STS policy, but its only MX host cannot have a certificate. "
+                           "If the mode is \"enforce\", senders such as Gmail cannot deliver to you. If it "
+                           "is \"none\", delete the TXT record _mta-sts.{domain} once max_age has passed."),
+                .remedy = N_("To check the policy and see what to change, run:\n"
+                             "  meshctl doctor"),
         },
         {
                 .code = "mx_host_harmful",
-                .headline = N_("AN MX OF {domain} REFUSES YOUR MAIL"),
-                .text = N_("{domain} also has the MX {preference} {host}. That host refused mail for "
-                           "postmaster@{domain} in a test from this machine. Mail that it refuses bounces: "
-                           "the sender tries no other MX."),
-                .quote = N_("The test ended with:"),
-                .remedy = N_("delete this record in the DNS of {domain}: MX {preference} {host}\nThen type: "
-                             "meshctl check"),
+                .headline = N_("an MX host for {domain} is rejecting your mail"),
+                .text = N_("{domain} also has the record MX {preference} {host}. That host rejected "
+                           "postmaster@{domain} in a test from this machine."),
+                .quote = N_("The test failed with:"),
+                .impact = N_("Mail rejected there bounces, because senders do not try another MX host."),
+                .remedy = N_("In the DNS zone for {domain}, delete this record:\n"
+                             "  MX {preference} {host}\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "mx_host_harmful",
                 .detail = "former_relay",
-                .headline = N_("YOUR MX NAMES A RELAY THAT YOU NO LONGER USE"),
-                .text = N_("{domain} has the MX {preference} {host}. That server is not a friend's, or it "
-                           "refuses or loses test messages. Senders still deliver there."),
+                .headline = N_("an MX record points to a relay that you no longer use"),
+                .text = N_("{domain} has the record MX {preference} {host}. Senders still deliver to that "
+                           "server, although it does not belong to a friend, or it rejects or loses test "
+                           "messages."),
         },
         {
                 .code = "mx_host_untested",
                 .failure = "proxied",
-                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
-                .text = N_("{domain} also has the MX {preference} {host}. Cloudflare makes up such a name if "
-                           "the host of an MX is proxied. This machine gets no SMTP session there, and can't "
+                .headline = N_("cannot test an MX host for {domain}"),
+                .text = N_("{domain} also has the record MX {preference} {host}. Cloudflare generates such "
+                           "names for proxied MX hosts. meshd cannot open an SMTP session with that host or "
                            "tell whether it is your server."),
                 .remedy = proxied_remedy,
         },
         {
                 .code = "mx_host_untested",
                 .failure = "no-address",
-                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .headline = N_("cannot test an MX host for {domain}"),
                 .text = no_address_text,
                 .remedy = no_address_remedy,
         },
         {
                 .code = "mx_host_untested",
                 .failure = "private-address",
-                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
+                .headline = N_("cannot test an MX host for {domain}"),
                 .text = no_address_text,
                 .remedy = no_address_remedy,
         },
         {
                 .code = "mx_host_untested",
-                .headline = N_("AN MX OF {domain} CAN'T BE TESTED"),
-                .text = N_(
-                        "{domain} also has the MX {preference} {host}. This machine gets no SMTP session "
-                        "there, or is itself turned away. So meshd doesn't know what it answers to senders. "
-                        "Some providers block outgoing port 25, and some routers their own address."),
-                .quote = N_("The test ended with:"),
-                .remedy = N_("{if no_detail}check from another network whether {host} answers on port "
-                             "25.\n{if no_detail}If senders can't reach it either, delete this record: MX "
-                             "{preference} {host}\n{if no_address}If senders can reach {host}, and it is "
-                             "this server behind a router, run: meshctl config set public_address {host}\nIf "
-                             "it is another server, ask who runs it whether it passes your mail on. Only one "
-                             "that you have given up needs no MX record.\nSenders remember a record for its "
-                             "TTL: {ttl}. Keep your mailboxes there for that long after it is gone."),
-                .removal = N_("if it is mistyped, delete this record in the DNS of {domain}: MX {preference} "
-                              "{host}\nThen type: meshctl check"),
+                .headline = N_("cannot test an MX host for {domain}"),
+                .text = N_("{domain} also has the record MX {preference} {host}. That host is unreachable "
+                           "from here or blocks this machine, so meshd cannot tell how it treats senders. "
+                           "Some providers block outgoing port 25, and some routers block connections to "
+                           "their own public address."),
+                .quote = N_("The test failed with:"),
+                .remedy = N_("{if no_detail}Check from another network whether {host} responds on port 25.\n"
+                             "{if no_detail}If senders cannot reach it either, delete this record:\n"
+                             "{if no_detail}  MX {preference} {host}\n"
+                             "{if no_address}If {host} is this server behind a router, and senders can reach "
+                             "it, run:\n"
+                             "{if no_address}  meshctl config set public_address {host}\n"
+                             "If it is another server, ask its operator whether it forwards your mail. Drop "
+                             "its MX record only if you no longer use it, and keep your mailboxes there "
+                             "until the record has expired from caches (TTL: {ttl})."),
+                .removal = N_("If it is a typo, delete this record from the DNS zone for {domain}:\n"
+                              "  MX {preference} {host}\n"
+                              "Then check again:\n"
+                              "  meshctl check"),
         },
         {
                 .code = "mx_host_untested",
                 .detail = "foreign",
-                .headline = N_("MAIL FOR {domain} ALSO GOES TO ANOTHER SERVER"),
-                .text = N_("{domain} also has the MX {preference} {host}. That is not an address of this "
-                           "machine, and senders try it no later than your relays. meshd can't test whether "
-                           "the mail that it takes reaches you."),
-                .quote = N_("The test ended with:"),
+                .headline = N_("mail for {domain} also goes to another server"),
+                .text = N_("{domain} also has the record MX {preference} {host}. That host is not this "
+                           "machine, and senders try it before or alongside your relays. meshd cannot test "
+                           "whether mail delivered there reaches you."),
+                .quote = N_("The test failed with:"),
         },
         {
                 .code = "mx_host_untested",
                 .detail = "unknown",
-                .headline = N_("AN MX OF {domain} HAS AN UNKNOWN NAME"),
-                .text = N_("{domain} also has the MX {preference} {host}. No member that is known here has "
-                           "this name. Is it mistyped, or the name of your old server?"),
+                .headline = N_("an MX record for {domain} points to an unknown name"),
+                .text = N_("{domain} also has the record MX {preference} {host}, which does not match any "
+                           "known member. It may be a typo or your old server's name."),
         },
 
-        /* Diagnoses of STAGE_REACHABILITY */
+        /* Diagnoses for STAGE_REACHABILITY */
         {
                 .code = "canary_pending",
-                .headline = N_("YOUR RELAYS ARE BEING TESTED"),
-                .text = N_("A test message, a canary, is sent through each relay as any sender would send "
-                           "it. This takes some seconds."),
-                .quote = N_("The last one through {member} ended with:"),
+                .headline = N_("still testing your relays"),
+                .text = N_("meshd is sending a test message through each relay. This takes a few seconds."),
+                .quote = N_("The last result from {member}:"),
         },
         {
                 .code = "relay_fails",
-                .headline = N_("MAIL THROUGH {member} DOESN'T ARRIVE"),
-                .text = N_(
-                        "Test messages through {member} fail: {detail}. And {member} is still in DNS. A "
-                        "relay that fails leaves a pool within some minutes, but only if half of your relays "
-                        "are left. An address that you have set by hand stays."),
-                .quote = N_("The last one through {member} ended with:"),
-                .remedy = N_("ask {member} to type: meshctl status"),
-                .removal = N_("ask {member} to type: meshctl status\nIf that isn't mended, type: meshctl "
-                              "friend deny {handle}"),
+                .headline = N_("mail through {member} is not arriving"),
+                .text = N_("Test messages through {member} are failing: {detail}."),
+                .quote = N_("The last result from {member}:"),
+                .impact = N_("{member} is still in DNS, so senders keep using it. A pool withdraws a failing "
+                             "relay within minutes, provided that half of your relays remain. Addresses that "
+                             "you entered by hand are never withdrawn."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl status"),
+                .removal = N_("Ask {member} to run:\n"
+                              "  {remote}meshctl status\n"
+                              "If the problem does not get fixed, stop using that relay:\n"
+                              "  meshctl friend deny {handle}"),
                 .own_remedy = own_relay_remedy,
         },
         {
                 .code = "relay_fails",
                 .detail = "mta_down",
-                .headline = N_("MAIL THROUGH {member} MAY BOUNCE"),
-                .text = N_("{member} reports a fault at its port 25, although test messages arrive. That "
-                           "happens when another mail server shares the port. And {member} is still in DNS."),
+                .headline = N_("mail through {member} may bounce"),
+                .text = N_("{member} reports a problem on port 25, although test messages are arriving. This "
+                           "happens when another mail server shares the port. {member} is still in DNS, so "
+                           "senders keep using it."),
         },
         {
                 .code = "canary_pending",
                 .detail = "unsent",
-                .headline = N_("YOUR RELAYS ARE UNTESTED"),
-                .text = N_("Relays accept your mail only when your MX names you. So no test message can pass "
-                           "yet."),
+                .headline = N_("your relays have not been tested yet"),
+                .text = N_("Relays will not accept test messages until your MX record points to them."),
         },
         {
                 .code = "pending",
                 .detail = "answers",
-                .headline = N_("A NAME SERVER IS NOT UP TO DATE YET"),
-                .text = N_("The answer of {host} for {mx} doesn't match your relays yet. After a change, "
-                           "this can take a minute."),
+                .headline = N_("a name server is not up to date yet"),
+                .text = N_("The addresses that {host} returns for {mx} do not match your relays yet. Changes "
+                           "can take a minute."),
         },
         {
                 .code = "pending",
                 .detail = "hold",
-                .headline = N_("EARLIER MAIL FOR {domain} IS STILL ON HOLD"),
-                .text = N_(
-                        "{member} has queued mail for the former server of {domain}, or cannot list its "
-                        "queue. That mail comes to you four hours after {member} has seen your MX. New mail "
-                        "takes your other relays, or waits."),
+                .headline = N_("older mail for {domain} is still on hold"),
+                .text = N_("{member} is holding mail for the server that used to host {domain}, or cannot "
+                           "list its queue. You will receive that mail four hours after {member} first sees "
+                           "your MX record. Until then, new mail waits or uses your other relays."),
         },
         {
                 .code = "pool_relays_missing",
-                .headline = N_("A NAME SERVER LEAVES OUT YOUR RELAYS"),
-                .text = N_("The name server {host} gives fewer than half of your relays for {mx}, or a "
-                           "server that doesn't relay for you. So your mail is delayed, or too few relays "
-                           "get all of it."),
-                .remedy = N_("ask its publisher why. There, meshctl why {domain} shows the reason for each "
-                             "relay."),
-                .removal = N_("ask its publisher why. There, meshctl why {domain} shows the reason for each "
-                              "relay.\nIf that lists your relays, ask the friend who has the domain {parent} "
-                              "to delete this DNS record: {pool}. NS {host}."),
+                .headline = N_("a name server is omitting your relays"),
+                .text = N_("For {mx}, the name server {host} returns fewer than half of your relays, or a "
+                           "server that does not relay for you. Your mail is being delayed or concentrated "
+                           "on too few relays."),
+                .remedy = N_("That server's publisher can see the reason for each relay by running:\n"
+                             "  {remote}meshctl why {domain}"),
+                .removal = N_("That server's publisher can see the reason for each relay by running:\n"
+                              "  {remote}meshctl why {domain}\n"
+                              "If that shows your relays as listed, ask the owner of {parent} to delete this "
+                              "DNS record:\n"
+                              "  {pool}. NS {host}."),
         },
         {
                 .code = "relay_unreached",
-                .headline = N_("{member} IS UNTESTED FROM THE INTERNET"),
-                .text = N_("{member} is in DNS, and test messages pass through it in the VPN. But no other "
-                           "member reaches its port 25 from the Internet, and no mail from outside has come "
-                           "through it lately. Many providers block outgoing port 25."),
-                .remedy = N_("send a message from an outside account to postmaster@{domain}\nThen type: "
-                             "meshctl check\n"
-                             "If it doesn't arrive, {ask}meshctl doctor\nIf it comes by another MX, allow "
-                             "outgoing connections to port 25 here."),
-                .own_remedy =
-                        N_("send a message from an outside account to postmaster@{domain}\nThen type: "
-                           "meshctl check\n"
-                           "If it doesn't arrive, let port 25 through at your firewall and your router."),
+                .headline = N_("{member} has not been tested from the Internet"),
+                .text = N_("{member} is in DNS and passes tests over the VPN, but no other member can reach "
+                           "its public port 25. It has not relayed any outside mail recently either. It may "
+                           "still be working, since many providers block the outgoing connections that this "
+                           "test needs."),
+                .remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
+                             "Then check again:\n"
+                             "  meshctl check\n"
+                             "If it doesn't arrive, ask {member} to run:\n"
+                             "  {remote}meshctl doctor\n"
+                             "If it arrives through another MX host, allow outgoing connections to port 25 "
+                             "on this machine."),
+                .own_remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
+                                 "Then check again:\n"
+                                 "  meshctl check\n"
+                                 "If it doesn't arrive, open port 25 in your firewall and router."),
         },
         {
                 .code = "relay_unreachable",
-                .headline = N_("{member} IS NOT REACHABLE FROM THE INTERNET"),
-                .text = N_("Senders can't reach the relay of {member} on port 25."),
-                .quote = N_("The test of {member} ended with:"),
-                .remedy = "{ask}meshctl doctor",
+                .headline = N_("{member} is not reachable from the Internet"),
+                .text = N_("Senders cannot reach the relay {member} on port 25."),
+                .quote = N_("The test failed with:"),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl doctor"),
+                .own_remedy = N_("To find the cause, run:\n"
+                                 "  meshctl doctor"),
         },
         {
                 .code = "relay_wrong_host",
-                .headline = N_("{member} HAS A WRONG PUBLIC ADDRESS"),
-                .text = N_("Another mail server answers at the public address of {member}. So {member} "
-                           "must stay out of DNS."),
-                .quote = N_("That server replies:"),
-                .remedy = N_("ask {member} to type, with the right address: meshctl config set "
-                             "public_address ADDRESS"),
-                .own_remedy = N_("with the right address, type: meshctl config set public_address ADDRESS"),
+                .headline = N_("{member} has the wrong public address"),
+                .text = N_("A different mail server responds at {member}'s public address, so {member} must "
+                           "stay out of DNS."),
+                .quote = N_("That server replied:"),
+                .remedy = N_("Ask {member} to set the correct address:\n"
+                             "  {remote}meshctl config set public_address ADDRESS"),
+                .own_remedy = N_("Set the correct address:\n"
+                                 "  meshctl config set public_address ADDRESS"),
         },
         {
                 .code = "relay_not_accepting",
-                .headline = N_("{member} DOESN'T ACCEPT MAIL FOR {domain} YET"),
-                .text = N_("{member} reports that it defers your mail: {detail}. Senders try again."),
-                .remedy = N_("meshctl check\nIf it stays so, {ask}meshctl why {domain}"),
-                .own_remedy = "meshctl check {domain}",
+                .headline = N_("{member} is not accepting mail for {domain} yet"),
+                .text = N_("{member} reports that it is deferring your mail: {detail}. Senders will retry."),
+                .remedy = N_("Check again:\n"
+                             "  meshctl check\n"
+                             "If the problem persists, ask {member} to run:\n"
+                             "  {remote}meshctl why {domain}"),
+                .own_remedy = N_("Check again:\n"
+                                 "  meshctl check {domain}"),
         },
         {
                 .code = "quota_used_up",
-                .headline = N_("YOUR QUEUE QUOTA AT {member} IS USED UP"),
-                .text = N_("{member} queues no more mail for {domain}: your queue quota there is used up. "
-                           "Messages queued there for this domain: {count}. While it cannot reach your "
-                           "server, senders get a 4xx reply and try again."),
-                .remedy = N_("meshctl queue    shows why they are not delivered\nIf you need a larger quota, "
-                             "ask {member} to type: meshctl status"),
-                .own_remedy =
-                        N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
-                           "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
+                .headline = N_("your queue quota at {member} is full"),
+                .text = N_("{member} has {messages} queued for {domain} and will not queue any more. Until "
+                           "it can reach your server, it tells senders to retry later."),
+                .remedy = N_("To see why the mail is not being delivered, run:\n"
+                             "  meshctl queue\n"
+                             "If you need a larger quota, ask {member} to follow the instructions from:\n"
+                             "  {remote}meshctl status"),
+                .own_remedy = N_("To see why the mail is not being delivered, run:\n"
+                                 "  meshctl queue\n"
+                                 "If you have the disk space, raise the quota:\n"
+                                 "  meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
 
-        /* Diagnoses of STAGE_HOME */
+        /* Diagnoses for STAGE_HOME */
         {
                 .code = "home_unreachable",
-                .headline = N_("{member} CAN'T DELIVER TO YOUR SERVER"),
-                .text = N_("{member} reports that it can't deliver to your ingress in the VPN, on port "
-                           "{port}. It queues your mail meanwhile. Have you changed the port? Then {member} "
-                           "uses the new one once it answers."),
-                .quote = N_("{member} reports this reason:"),
-                .remedy = N_("let the addresses of your VPN reach port {port}. Does a firewall block or "
-                             "redirect them? To see its rules, type: nft list ruleset\nIf nothing is wrong "
-                             "here, ask {member} to type: meshctl doctor"),
-                .own_remedy = "meshctl service restart ingress relay",
+                .headline = N_("{member} cannot deliver to your server"),
+                .text = N_("{member} reports that it cannot deliver to your ingress on port {port} over the "
+                           "VPN. If you just changed the port, {member} will switch as soon as the new one "
+                           "responds."),
+                .quote = N_("The error, according to {member}:"),
+                .impact = N_("The mail stays queued at {member}, which will retry."),
+                .remedy =
+                        N_("Make sure that no firewall rule blocks or redirects VPN traffic to port {port}:\n"
+                           "  nft list ruleset\n"
+                           "If you find nothing wrong, ask {member} to run:\n"
+                           "  {remote}meshctl doctor"),
+                .own_remedy = N_("Restart the ingress and the relay:\n"
+                                 "  meshctl service restart ingress relay"),
         },
 
         {.code = NULL},

@@ -12,15 +12,15 @@
 #include "cli/render/render.h"
 
 const struct code_text copy_verdict_texts[] = {
-        {"no-answer", N_("it doesn't answer")},
-        {"unsigned", N_("it serves no signatures, or not all")},
-        {"invalid", N_("its signatures are wrong")},
+        {"no-answer", N_("it is not responding")},
+        {"unsigned", N_("some or all of its signatures are missing")},
+        {"invalid", N_("its signatures are invalid")},
         {"expired", N_("its signatures have expired")},
         {"not-yet-valid", N_("its signatures are dated in the future")},
-        {"foreign-key", N_("it doesn't sign with the key of this server")},
-        {"stale", N_("the meshd of its publisher has stopped signing")},
-        {"no-ds", N_("no DS record names its key")},
-        {"lacks-key", N_("it lacks the key of another publisher")},
+        {"foreign-key", N_("its zone is not signed with this server's key")},
+        {"stale", N_("its publisher has stopped signing the zone")},
+        {"no-ds", N_("no DS record matches its key")},
+        {"lacks-key", N_("it is missing another publisher's key")},
         {NULL, NULL},
 };
 
@@ -34,31 +34,31 @@ static const struct code_text role_texts[] = {
 
 /* The operator's next step. In each text, %s is the parent zone; in the "wait-" steps, the time to wait. */
 static const struct code_text step_texts[] = {
-        {"pending", N_("The name servers of %s have not answered yet. If this lasts, type: meshctl doctor")},
-        {"lookup-failed", N_("The DS records in %s cannot be validated here. Change nothing there until they "
-                             "can. Check the clock, the resolver, and the package dns-root-data.")},
-        {"parent-unsigned", N_("%s is not signed, so senders cannot check DANE for mail to the relays. To "
-                               "change that, its holder turns DNSSEC on at the registrar.")},
-        {"repair-servers", N_("Add no record to %s now. First every name server has to serve a good copy. "
-                              "On each that doesn't, type: meshctl doctor")},
-        {"turn-on", N_("Every name server serves a good copy. To turn DNSSEC and DANE on for all members, "
-                       "each publisher types this command, and sends its own record to whoever manages %s. "
-                       "That person adds the records of ALL publishers in one change. With one missing, mail "
-                       "is deferred.")},
-        {"ask-for-ds", N_("Ask the publisher whose key no DS record names to type this command, and to send "
-                          "the record to whoever manages %s.")},
-        {"add-ds", N_("Ask whoever manages %s to add this, and then type this command again:")},
-        {"wait-to-add-ns", N_("Don't add the NS record of this server yet. The other name servers and the "
-                              "resolvers first have to learn its key. Type this command again in %s.")},
-        {"add-ns", N_("A name server can now be added to %s. For its records, type on the publisher: meshctl "
-                      "setup publisher")},
+        {"pending", N_("The name servers for %s have not responded yet. If this persists, run:\n  meshctl "
+                       "doctor")},
+        {"lookup-failed", N_("This server cannot validate the DS records in %s. Don't change them until it "
+                             "can. Check the clock, the resolver and the dns-root-data package.")},
+        {"parent-unsigned", N_("%s is not signed, so senders cannot verify the relays with DANE. Ask its "
+                               "owner to enable DNSSEC at the registrar.")},
+        {"repair-servers", N_("Don't add any records to %s until every name server is OK. On each failing "
+                              "server, run:\n  {remote}meshctl doctor")},
+        {"turn-on",
+                N_("All name servers are OK. To enable DNSSEC and DANE for all members, each publisher runs "
+                   "this command and sends their DS record to whoever manages %s. All of the records must be "
+                   "added in a single change: if one is missing, mail will be deferred.")},
+        {"ask-for-ds", N_("Ask the publisher whose DS record is missing to run this command and send the "
+                          "record to whoever manages %s.")},
+        {"add-ds", N_("Ask whoever manages %s to add the following, then run this command again:")},
+        {"wait-to-add-ns", N_("Don't add this server's NS record yet. The other name servers and resolvers "
+                              "need time to pick up its key. Run this command again in %s.")},
+        {"add-ns", N_("The new name server can now be added to %s. To see its records, run this on its "
+                      "publisher:\n  {remote}meshctl setup publisher")},
         {"wait-to-remove-ds",
-                N_("Resolvers may still ask a former name server. Keep it running, keep its DS "
-                   "record, and type this command again in %s. Was it stolen? Then delete its DS "
-                   "record now.")},
-        {"remove-ds",
-                N_("Ask whoever manages %s to delete this. After that the former name server can stop.")},
-        {"none", N_("Nothing has to change in %s.")},
+                N_("Resolvers may still query a former name server. Keep it running, keep its DS record, and "
+                   "run this command again in %s. If the server was stolen, delete its DS record now.")},
+        {"remove-ds", N_("Ask whoever manages %s to delete the following. The former name server can then be "
+                         "shut down.")},
+        {"none", N_("No changes are needed in %s.")},
         {NULL, NULL},
 };
 
@@ -78,8 +78,8 @@ static void print_server(FILE *out, const json_t *server)
 	        field_text(server, "address"), publisher_label(server).text);
 	if (field_equals(server, "verdict", "good"))
 		fprintf(out,
-		        ngettext("good; its signatures last %lld more day\n",
-		                "good; its signatures last %lld more days\n", (unsigned long)days),
+		        ngettext("OK, signatures valid for %lld more day\n",
+		                "OK, signatures valid for %lld more days\n", (unsigned long)days),
 		        days);
 	else
 		fprintf(out, "%s\n", code_text_get(copy_verdict_texts, field_text(server, "verdict")));
@@ -114,7 +114,7 @@ static void print_pool(FILE *out, const json_t *pool)
 	if (json_array_size(ds_set) > 0)
 		fprintf(out, _("%s has DS records: DNSSEC is on.\n"), field_text(pool, "pool"));
 	else if (field_equals(pool, "step", "pending") || field_equals(pool, "step", "lookup-failed"))
-		fprintf(out, _("Whether %s has DS records is not known.\n"), field_text(pool, "pool"));
+		fprintf(out, _("Cannot tell whether %s has DS records.\n"), field_text(pool, "pool"));
 	else
 		fprintf(out, _("%s has no DS record: DNSSEC is off.\n"), field_text(pool, "pool"));
 	for (size_t i = 0; i < json_array_size(ds_set); i++) {

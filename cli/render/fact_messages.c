@@ -11,109 +11,108 @@
 const struct message_template fact_templates[] = {
         {
                 .code = "wrong_permissions",
-                .text = N_("Not only root can change {path}."),
-                .remedy = "{steps}",
+                .text = N_("{path} is writable by users other than root."),
+                .remedy = "  {steps}",
         },
         {
                 .code = "wrong_permissions",
                 .detail = "key",
-                .text = N_("Everybody on this machine can read its secret key."),
+                .text = N_("This server's secret key is readable by all local users."),
         },
         {
                 .code = "wrong_permissions",
                 .detail = "tls_key",
-                .text = N_("The group meshd-ingress, and nobody else, must be able to read {path}."),
+                .text = N_("{path} must be readable by the meshd-ingress group and no one else."),
         },
         {
                 .code = "meshd_down",
-                .text = N_("meshd doesn't run."),
+                .text = N_("meshd is not running."),
                 .quote = N_("Its last log line:"),
-                .remedy = "meshctl service restart meshd",
+                .remedy = "  meshctl service restart meshd",
         },
         {
                 .code = "port_in_use",
-                .text = N_("Another program has port {port}, which this server needs."),
-                .quote = N_("Its name is:"),
+                .text = N_("Another program is using port {port}, which this server needs."),
+                .quote = N_("The program is:"),
                 .remedy = "{steps}",
         },
         {
                 .code = "setup_missing",
                 .text = "{plan}",
-                .remedy = "meshctl setup {part}",
+                .remedy = "  meshctl setup {part}",
         },
         {
                 .code = "loopback_filtered",
-                .text = N_(
-                        "The firewall has to accept all packets on lo, not only those of 127.0.0.0/8. Add "
-                        "the "
-                        "same rules to your firewall's file, too. Otherwise they are lost at the next boot."),
+                .text = N_("The firewall must accept all packets on lo, not just those from 127.0.0.0/8. "
+                           "Save the rules below in your firewall's configuration too, or they will be lost "
+                           "on reboot."),
                 .remedy = "{steps}",
         },
         {
                 .code = "firewall_blocks",
-                .text = N_("The firewall probably blocks these ports: {ports}. Add the same rules to your "
-                           "firewall's file, too. Otherwise they are lost at the next boot."),
+                .text = N_("The firewall appears to block {ports}. Save the rules below in your firewall's "
+                           "configuration too, or they will be lost on reboot."),
                 .remedy = "{steps}",
         },
         {
                 .code = "firewall_blocks",
                 .detail = "ufw",
-                .text = N_("The firewall probably blocks these ports: {ports}."),
+                .text = N_("The firewall appears to block {ports}."),
         },
         {
                 .code = "firewall_blocks",
                 .detail = "firewalld",
-                .text = N_("The firewall probably blocks these ports: {ports}."),
+                .text = N_("The firewall appears to block {ports}."),
         },
         {
                 .code = "tinc_address_stale",
-                .text = N_("tinc tells your friends that this server is at {address}. It is at "
-                           "{public_address}."),
-                .remedy = N_("write it into {path}, and ask your friends to do the same: Address = "
-                             "{public_address}"),
+                .text = N_("tinc lists this server's address as {address}, but it is now {public_address}."),
+                .remedy = N_("Update this line in {path} and ask your friends to do the same:\n"
+                             "  Address = {public_address}"),
         },
         {
                 .code = "tinc_single_link",
-                .text = N_("Your VPN finds your friends only with the help of {host}. If that server is down "
-                           "when yours starts, nobody finds you."),
+                .text = N_("Your VPN depends on {host} to find your other friends. If that server is down "
+                           "when yours starts, no one will be able to reach you."),
                 .remedy = "{steps}",
         },
         {
                 .code = "spf_mx",
-                .text = N_("The SPF record of {domain} says \"mx\". Without the old MX that means your "
-                           "relays, and others refuse the mail that you send."),
-                .remedy = N_("add to it, directly after v=spf1: {mechanisms}"),
+                .text = N_("The SPF record for {domain} relies on \"mx\". Without your old MX record, that "
+                           "covers only your relays, so mail that you send will be rejected."),
+                .remedy = N_("Add this to the record, right after v=spf1:\n"
+                             "  {mechanisms}"),
         },
         {
                 .code = "mta_sts_step",
-                .text = N_("The MTA-STS policy of {domain} does not name exactly your relays that have a "
-                           "valid certificate."),
+                .text = N_("The MTA-STS policy for {domain} is out of date. It should list exactly those "
+                           "relays that have a valid certificate."),
                 .remedy = "{steps}",
         },
         {
                 .code = "mta_sts_step",
                 .detail = "mx",
-                .text = N_(
-                        "The MTA-STS policy of {domain} is in order, but the MX records do not fit it yet."),
+                .text = N_("The MTA-STS policy for {domain} is correct, but the MX records do not match it "
+                           "yet."),
         },
         {
                 .code = "mta_sts_step",
                 .detail = "no_certificate",
-                .text = N_(
-                        "{domain} has an MTA-STS policy, but none of your relays shows a valid certificate. "
-                        "Senders that enforce the policy, such as Gmail, cannot use them. Keep your old MX."),
+                .text = N_("{domain} has an MTA-STS policy, but none of your relays has a valid certificate. "
+                           "Senders that enforce the policy, such as Gmail, cannot use them. Keep your old "
+                           "MX record."),
         },
         {
                 .code = "mta_sts_step",
                 .detail = "unreadable",
                 .text = N_("{domain} announces an MTA-STS policy that cannot be read. Senders may still "
-                           "enforce their copy."),
-                .quote = N_("The answer begins:"),
+                           "enforce a cached copy."),
+                .quote = N_("The response begins:"),
         },
         {
                 .code = "mta_sts_step",
                 .detail = "offer",
-                .text = N_("{domain} has no MTA-STS policy. These steps give it one."),
+                .text = N_("{domain} has no MTA-STS policy. Follow these steps to add one."),
         },
         {
                 .code = "mta_sts_step",
@@ -122,14 +121,14 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "exit_without_dane",
-                .text = N_("Note: the resolver {address} doesn't validate DNSSEC, so this exit delivers mail "
+                .text = N_("The resolver {address} does not validate DNSSEC, so this exit delivers mail "
                            "without checking DANE."),
                 .remedy = "{steps}",
         },
         {
                 .code = "ntp_off",
-                .text = N_("The clock is not synchronised (no NTP). It says: {time}"),
-                .remedy = "{steps}",
+                .text = N_("The clock is not synchronized with NTP. It currently reads {time}."),
+                .remedy = "  {steps}",
         },
         {
                 .code = "check_not_run",

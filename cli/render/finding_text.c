@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
-#include "cli/net_option.h"
+#include "cli/output.h"
 #include "cli/render/age.h"
 #include "cli/render/config_error.h"
 #include "cli/render/dnssec.h"
@@ -20,32 +20,32 @@
 /* Texts for the "detail" codes of findings. A rare code that has no text here is printed as it is. */
 static const struct code_text details[] = {
         /* Of relay_not_connected */
-        {"", N_("meshd is still trying")},
-        {"closed", N_("the other side closed it")},
+        {"", N_("still trying")},
+        {"closed", N_("it closed the connection")},
         {"connection-refused", N_("connection refused")},
         {"timeout", N_("the connection timed out")},
         {"no-route", N_("no route to host")},
-        {"silent", N_("it stopped answering")},
+        {"silent", N_("it stopped responding")},
         {"stopped", N_("its meshd was stopped")},
-        {"wrong-key", N_("another key answers at its address")},
+        {"wrong-key", N_("the server at its address has a different key")},
         {"blocked-by-peer", N_("it has blocked you")},
-        {"other-community", N_("its setting \"pool\" names another zone than yours")},
-        {"no-common-version", N_("its meshd and yours have no protocol version in common")},
+        {"other-community", N_("it is configured for a different pool")},
+        {"no-common-version", N_("it runs an incompatible version of meshd")},
 
         /* Of relay_not_accepting */
-        {"mx_unknown", N_("it has not looked up your MX yet")},
-        {"mx_elsewhere", N_("at its last lookup your MX didn't name you")},
-        {"mx_other_member", N_("at its last lookup your MX named another member")},
+        {"mx_unknown", N_("it has not looked up your MX record yet")},
+        {"mx_elsewhere", N_("your MX record did not point to you when it last checked")},
+        {"mx_other_member", N_("your MX record pointed to another member when it last checked")},
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
         {"too_many_domains", N_("you have too many domains there")},
 
         /* Of the findings about canaries */
-        {"unreachable", N_("port 25 doesn't answer in the VPN")},
-        {"wrong_tls_key", N_("it doesn't show its MX key in TLS")},
-        {"deferred", N_("they are deferred")},
-        {"refused", N_("they are refused, so real mail bounces")},
-        {"accepted", N_("they are accepted, but they don't arrive")},
-        {"mta_down", N_("some arrive, but the relay itself reports a fault at its port 25")},
+        {"unreachable", N_("port 25 is not responding over the VPN")},
+        {"wrong_tls_key", N_("the relay presents the wrong TLS key")},
+        {"deferred", N_("the relay defers them")},
+        {"refused", N_("the relay rejects them, so real mail would bounce")},
+        {"accepted", N_("the relay accepts them, but they never arrive")},
+        {"mta_down", N_("some arrive, but the relay reports a problem on port 25")},
         {NULL, NULL},
 };
 
@@ -63,17 +63,42 @@ static void set_member_values(json_t *values, const json_t *member, const struct
 	set_text(values, "key", field_word(member, "key"));
 	if (strcmp(field_text(member, "handle"), field_text(member, "name")) != 0)
 		set_text(values, "as", _(" as OTHER_NAME"));
-	if (!field_flag(member, "is_self"))
-		json_object_set_new(
-		        values, "ask", json_sprintf(_("ask %s to type: "), field_text(values, "member")));
 }
 
-static const char *start_mta(const json_t *view)
+static void set_count_values(json_t *values, long long count)
 {
-	if (field_equals(view, "mta", "postfix"))
-		return "systemctl restart postfix";
-	return field_equals(view, "mta", "exim") ? "systemctl restart " EXIM_UNIT
-	                                         : _("start your mail server");
+	unsigned long n = (unsigned long)count;
+
+	json_object_set_new(values, "count", json_sprintf("%lld", count));
+	json_object_set_new(
+	        values, "messages", json_sprintf(ngettext("%lld message", "%lld messages", n), count));
+	json_object_set_new(
+	        values, "recipients", json_sprintf(ngettext("%lld recipient", "%lld recipients", n), count));
+	json_object_set_new(values, "connections",
+	        json_sprintf(ngettext("%lld connection", "%lld connections", n), count));
+	json_object_set_new(values, "days", json_sprintf(ngettext("%lld day", "%lld days", n), count));
+}
+
+/* Returns the text for {queueing}. It uses the shortest queue lifetime, since mail can go to any relay. */
+static json_t *queueing_sentence_new(const json_t *view)
+{
+	enum { SECONDS_PER_DAY = 86400 };
+	const json_t *relays = json_object_get(view, "relay_paths");
+	long long shortest = 0;
+
+	for (size_t i = 0; i < json_array_size(relays); i++) {
+		long long days =
+		        field_integer(json_array_get(relays, i), "queue_lifetime_s") / SECONDS_PER_DAY;
+
+		if (days > 0 && (shortest == 0 || days < shortest))
+			shortest = days;
+	}
+	if (shortest == 0)
+		return json_string(_("Mail that reaches your relays is queued there in the meantime."));
+	return json_sprintf(
+	        ngettext("Your relays will queue your mail for up to %lld day.",
+	                "Your relays will queue your mail for up to %lld days.", (unsigned long)shortest),
+	        shortest);
 }
 
 /* Tests whether root's own checks have made `finding`. meshd can't add one: query_fetch() drops the list. */
@@ -112,7 +137,7 @@ static json_t *address_records_new(const json_t *view, const char *host)
 
 	for (size_t i = 0; i < json_array_size(addresses); i++) {
 		const char *address = json_string_value(json_array_get(addresses, i));
-		json_t *longer = json_sprintf("%s%s. A %s\n", json_string_value(lines), host,
+		json_t *longer = json_sprintf("%s  %s. A %s\n", json_string_value(lines), host,
 		        command_word(address != NULL ? address : ""));
 
 		json_decref(lines);
@@ -160,7 +185,7 @@ static void set_old_mx_values(json_t *values, const json_t *view, const json_t *
 
 	if (field_equals(finding, "host", domain))
 		json_object_set_new(
-		        values, "own_mx", json_sprintf("%s. MX %lld %s.\n", domain, preference, domain));
+		        values, "own_mx", json_sprintf("  %s. MX %lld %s.\n", domain, preference, domain));
 	if (preference >= backup)
 		backup =
 		        preference < UINT16_MAX - PREFERENCE_STEP ? preference + PREFERENCE_STEP : UINT16_MAX;
@@ -175,18 +200,25 @@ static void set_home_value(json_t *values, const json_t *view)
 	char host[DOMAIN_LENGTH_MAX + 1];
 
 	snprintf(host, sizeof host, "%.*s", (int)strcspn(home, " "), home);
+	set_text(values, "home_host", command_word(host));
 	json_object_set_new(values, "home",
 	        json_sprintf("%s %lld%s", command_word(host), field_integer(view, "home_port"),
 	                strstr(home, " container") != NULL ? " container" : ""));
 }
 
-static void set_conditions(json_t *values, const json_t *view)
+static void set_conditions(json_t *values, const json_t *view, const json_t *finding)
 {
 	bool has_foreign_vpn = field_flag(view, "has_foreign_vpn");
 	bool has_managed_vpn = json_object_get(view, "vpn") != NULL;
 
+	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
+	json_object_set_new(values, "if removable", json_boolean(field_flag(finding, "is_removable")));
+	json_object_set_new(values, "if keep", json_boolean(!field_flag(finding, "is_removable")));
+	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "outbound") != NULL));
+	json_object_set_new(values, "if known_mta",
+	        json_boolean(field_equals(view, "mta", "postfix") || field_equals(view, "mta", "exim")));
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
-	json_object_set_new(values, "if foreign_vpn", json_boolean(has_foreign_vpn));
+	json_object_set_new(values, "if external_vpn", json_boolean(has_foreign_vpn));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",
@@ -213,8 +245,7 @@ static json_t *placeholder_values(
 	set_mx_values(values, view, finding);
 	set_old_mx_values(values, view, finding);
 	set_home_value(values, view);
-	set_conditions(values, view);
-	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
+	set_conditions(values, view, finding);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
@@ -225,10 +256,11 @@ static json_t *placeholder_values(
 	json_object_set_new(values, "port", json_sprintf("%lld", field_integer(view, "ingress_port")));
 	json_object_set_new(values, "home_port", json_sprintf("%lld", field_integer(view, "home_port")));
 	json_object_set_new(values, "preference", json_sprintf("%lld", field_integer(finding, "preference")));
-	json_object_set_new(values, "count", json_sprintf("%lld", field_integer(finding, "count")));
+	set_count_values(values, field_integer(finding, "count"));
+	json_object_set_new(values, "queueing", queueing_sentence_new(view));
 	set_text(values, "expired", time_label(field_integer(finding, "expired"), false).text);
 	set_text(values, "time", time_label(field_integer(view, "time"), false).text);
-	set_text(values, "start_mta", start_mta(view));
+	set_text(values, "mta_unit", field_equals(view, "mta", "exim") ? EXIM_UNIT : "postfix");
 	set_text(values, "path", "/var/lib/meshd-ingress");
 	if (is_fact(view, finding))
 		json_object_update_new(values, json_deep_copy(finding));
@@ -274,21 +306,30 @@ char *fill_template(const char *template, const json_t *values)
 	return text;
 }
 
-/*
- * Returns the filled-in text of `template`, plus its caveat if the finding has a "detail". The caller frees
- * it.
- */
+/* Fills in the template's text, plus its caveat if the finding has a "detail". The caller frees it. */
 static char *fill_text(const struct message_template *template, const json_t *finding, const json_t *values)
 {
-	json_t *joined;
-	char *text;
+	char *text = fill_template(template->text, values), *caveat, *joined;
 
-	if (template->caveat == NULL || field_text(finding, "detail")[0] == '\0')
-		return fill_template(template->text, values);
-	joined = json_sprintf("%s %s", _(template->text), _(template->caveat));
-	text = fill_template(json_string_value(joined), values);
-	json_decref(joined);
-	return text;
+	if (template->caveat == NULL || field_equals(finding, "detail", ""))
+		return text;
+	caveat = fill_template(template->caveat, values);
+	MEMORY(asprintf(&joined, "%s %s", text, caveat) >= 0);
+	free(caveat);
+	free(text);
+	return joined;
+}
+
+/* Fills in a remedy, adding an introduction if it starts with a command. The caller frees it. */
+static char *fill_remedy(const char *template, const json_t *values)
+{
+	char *remedy = fill_template(template, values), *introduced;
+
+	if (remedy[0] != ' ')
+		return remedy;
+	MEMORY(asprintf(&introduced, "%s\n%s", _("To fix this, run:"), remedy) >= 0);
+	free(remedy);
+	return introduced;
 }
 
 static const char *remedy_of(const struct message_template *template, const json_t *finding)
@@ -302,8 +343,8 @@ static const char *remedy_of(const struct message_template *template, const json
 struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 {
 	static const struct message_template unknown = {
-	        .text = N_("meshd reports {code}, which this meshctl doesn't know."),
-	        .remedy = "meshctl service restart meshd",
+	        .text = N_("meshd reports {code}, which this version of meshctl does not recognize."),
+	        .remedy = "  meshctl service restart meshd",
 	};
 	struct message_template known = message_template_find(
 	        field_text(finding, "code"), field_text(finding, "detail"), field_text(finding, "failure"));
@@ -317,16 +358,8 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	text.headline = fill_template(template->headline, values);
 	text.text = fill_text(template, finding, values);
 	text.quote = fill_template(has_reason ? template->quote : NULL, values);
-	text.remedy = fill_template(remedy_of(template, finding), values);
-	if (field_flag(field_object(finding, "member"), "is_self") &&
-	        strncmp(text.remedy, "meshctl ", strlen("meshctl ")) == 0) {
-		/* After an empty {ask}, the command is for this machine. */
-		char *for_us = strdup(net_option_add(text.remedy));
-
-		MEMORY(for_us != NULL);
-		free(text.remedy);
-		text.remedy = for_us;
-	}
+	text.impact = fill_template(template->impact, values);
+	text.remedy = fill_remedy(remedy_of(template, finding), values);
 	json_decref(values);
 	return text;
 }
@@ -336,26 +369,52 @@ void finding_text_free(struct finding_text *text)
 	free(text->headline);
 	free(text->text);
 	free(text->quote);
+	free(text->impact);
 	free(text->remedy);
 }
 
-void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent)
+void finding_print_problem(FILE *out, const json_t *view, const json_t *finding, int indent)
+{
+	struct finding_text text = finding_text_new(view, finding);
+
+	print_indented(out, indent, text.text);
+	if (text.quote[0] != '\0') {
+		print_indented(out, indent, text.quote);
+		print_quotation(out, indent + 2, reason_label(finding).text);
+	}
+	print_indented(out, indent, text.impact);
+	finding_text_free(&text);
+}
+
+void finding_print_remedy(FILE *out, const json_t *view, const json_t *finding, int indent)
 {
 	const json_t *cause = finding_cause(view, finding);
 	struct finding_text text = finding_text_new(view, finding);
 
-	print_wrapped(out, column, text.text);
-	if (text.quote[0] != '\0') {
-		fprintf(out, "%*s", indent, "");
-		print_wrapped(out, indent, text.quote);
-		print_quotation(out, indent, reason_label(finding).text);
+	if (cause != NULL) {
+		finding_print(out, view, cause, indent);
+	} else if (text.remedy[0] != '\0') {
+		if (indent == 0) /* an indented finding stays in one block */
+			fputc('\n', out);
+		print_indented(out, indent, text.remedy);
 	}
-	if (cause == NULL) {
-		print_remedy(out, indent, text.remedy);
-	} else {
-		fprintf(out, "%*s", indent, "");
-		finding_print(out, view, cause, indent, indent);
-	}
+	finding_text_free(&text);
+}
+
+void finding_print(FILE *out, const json_t *view, const json_t *finding, int indent)
+{
+	finding_print_problem(out, view, finding, indent);
+	finding_print_remedy(out, view, finding, indent);
+}
+
+void finding_print_item(FILE *out, const json_t *view, const json_t *finding)
+{
+	struct finding_text text = finding_text_new(view, finding);
+
+	fprintf(out, STYLE_STRONG "%s%s%s" STYLE_END "\n",
+	        field_flag(finding, "needs_action") ? _("Problem:") : _("Note:"),
+	        text.headline[0] != '\0' ? " " : "", text.headline);
+	finding_print(out, view, finding, 2);
 	finding_text_free(&text);
 }
 
@@ -382,6 +441,9 @@ void finding_annotate(const json_t *view, json_t *finding)
 		json_object_set_new(finding, "text", text_with_quotation(&text, reason_label(finding).text));
 	else
 		set_text(finding, "text", text.text);
+	if (text.impact[0] != '\0')
+		json_object_set_new(
+		        finding, "text", json_sprintf("%s %s", field_text(finding, "text"), text.impact));
 	if (cause != NULL) {
 		finding_text_free(&text);
 		text = finding_text_new(view, cause);

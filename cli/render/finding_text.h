@@ -14,6 +14,7 @@ struct finding_text {
 	char *headline;
 	char *text;
 	char *quote; /* introduces the finding's `reason`; "" if there is no reason */
+	char *impact;
 	char *remedy;
 };
 
@@ -29,11 +30,17 @@ char *fill_template(const char *template, const json_t *values);
 const json_t *finding_cause(const json_t *view, const json_t *finding);
 
 /*
- * Prints a finding's text, quoted reason and remedy; if a fact explains it, that fact in place of the remedy.
- * The text starts at `column`, where the cursor must be;
- * the quotation and the remedy are indented by `indent`.
+ * Prints a finding's text, evidence, impact and remedy, indented by `indent`. If a fact explains the finding,
+ * that fact replaces the remedy.
  */
-void finding_print(FILE *out, const json_t *view, const json_t *finding, int column, int indent);
+void finding_print(FILE *out, const json_t *view, const json_t *finding, int indent);
+
+/* The two halves of finding_print(), for callers that print something in between. */
+void finding_print_problem(FILE *out, const json_t *view, const json_t *finding, int indent);
+void finding_print_remedy(FILE *out, const json_t *view, const json_t *finding, int indent);
+
+/* Prints a finding as one of several: a "Problem:" or "Note:" heading, then the finding, indented. */
+void finding_print_item(FILE *out, const json_t *view, const json_t *finding);
 
 /*
  * Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. If a

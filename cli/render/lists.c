@@ -14,7 +14,7 @@
 enum {
 	QUEUED_SHOWN_MAX = 10, /* messages of one domain at one relay */
 	NAME_COLUMNS = 24,
-	SHARE_COLUMNS = 17, /* width of a message count and its percentage: "123456789 100 %  " */
+	SHARE_COLUMNS = 17, /* width of a message count and its percentage: "123456789  100%  " */
 };
 
 static const char *relation_text(const json_t *member)
@@ -33,12 +33,12 @@ static void print_queue_level(FILE *out, const json_t *queue)
 	long long age_s = field_integer(queue, "oldest_age_min_s");
 
 	if (messages > 0 && age_s > 0)
-		fprintf(out, _("  Queued for friends: %lld or more, the oldest over %s\n"), messages,
+		fprintf(out, _("  Queued for friends: at least %lld, oldest over %s\n"), messages,
 		        age_text(age_s).text);
 	else if (messages > 0)
-		fprintf(out, _("  Queued for friends: %lld or more, none over 1 h\n"), messages);
+		fprintf(out, _("  Queued for friends: at least %lld, none older than 1h\n"), messages);
 	if (field_flag(queue, "is_full"))
-		fprintf(out, "  %s\n", _("Its disk is full, or a friend's queue quota there is used up."));
+		fprintf(out, "  %s\n", _("Its disk or a friend's queue quota is full."));
 }
 
 /* Prints the VPN address, the time of the last contact and the version, as far as they are known. */
@@ -74,33 +74,35 @@ static void print_member(FILE *out, const json_t *member, double total)
 
 	fprintf(out, STYLE_STRONG "%-*s" STYLE_END " ", NAME_COLUMNS, member_label(member).text);
 	if (delivered > 0)
-		fprintf(out, "%9lld %3.0f %%  ", delivered, 100 * (double)delivered / total);
+		fprintf(out, "%9lld %4.0f%%  ", delivered, 100 * (double)delivered / total);
 	else if (total > 0)
 		fprintf(out, "%*s", SHARE_COLUMNS, "");
 	fprintf(out, "%s%s" STYLE_END, relation_style(member), relation_text(member));
 	if (field_flag(member, "offers_relay"))
 		fputs(", relay", out);
 	if (field_flag(member, "brings_no_mail"))
-		fprintf(out, ", %s", _("brings no mail"));
+		fprintf(out, ", %s", _("not delivering any mail"));
 	if (field_flag(member, "is_publisher"))
 		fprintf(out, ", %s", _("publisher"));
 	if (field_flag(member, "requests_friendship"))
-		fprintf(out, ", %s", _("asks to be your friend"));
+		fprintf(out, ", %s", _("sent a friend request"));
 	if (field_flag(member, "in_grace_period"))
-		fprintf(out, ", %s", _("no longer connected; its name stays for up to 14 days"));
+		fprintf(out, ", %s", _("disconnected; its MX name is kept for up to 14 days"));
 	if (!is_friend && !field_flag(member, "is_self"))
 		fprintf(out, _(", key %.16s"), field_text(member, "key"));
 	fputc('\n', out);
 	print_contact(out, member);
 	print_queue_level(out, field_object(member, "queue"));
 	if (field_flag(member, "is_behind_nat"))
-		fprintf(out, "  %s\n", _("Both of you are behind NAT. For the remedy, type: meshctl status"));
+		fprintf(out, "  %s\n", _("You are both behind NAT. For the fix, run:\n    meshctl status"));
 	else if (is_friend && !field_flag(member, "connected") && field_flag(member, "names_us"))
 		fprintf(out, "  %s\n",
-		        _("It has your line. If it is running, type at both servers: meshctl doctor"));
+		        _("They have added your key line. If their server is up, run on both servers:\n    "
+		          "meshctl doctor"));
 	else if (is_friend && !field_flag(member, "connected"))
 		fprintf(out, "  %s\n",
-		        _("Your line may be missing there. If not, type at both servers: meshctl doctor"));
+		        _("They may not have added your key line. If they have, run on both servers:\n    "
+		          "meshctl doctor"));
 }
 
 /* Prints the publishers. The operator has to trust them, since they could redirect all mail through DNS. */
@@ -108,8 +110,8 @@ static void print_publishers(FILE *out, const json_t *members)
 {
 	const char *separator = ": ";
 
-	fputs(_("A domain's registrar account and the publishers of the community's zone\ncould "
-	        "redirect all its mail"),
+	fputs(_("\nAnyone with access to your registrar account could redirect all your mail,\nand so could "
+	        "a pool's publishers"),
 	        out);
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
@@ -146,7 +148,7 @@ void render_routes(FILE *out, const json_t *view)
 {
 	static const struct code_text states[] = {
 	        {"active", N_("active")},
-	        {"over_quota", N_("quota used up")},
+	        {"over_quota", N_("quota full")},
 	        {"paused", N_("queue can't be listed")},
 	        {"expired", N_("expired")},
 	        {"on_hold", N_("on hold")},
@@ -163,7 +165,7 @@ void render_routes(FILE *out, const json_t *view)
 		        code_text_get(states, field_text(route, "state")));
 	}
 	if (json_array_size(view) == 0)
-		fprintf(out, "%s\n", _("This server relays for no domain."));
+		fprintf(out, "%s\n", _("This server is not relaying for any domain."));
 }
 
 /* Prints the newest messages of a queue entry. A reason that consecutive messages share is printed once. */
@@ -174,13 +176,13 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 	size_t first = count > QUEUED_SHOWN_MAX ? count - QUEUED_SHOWN_MAX : 0;
 
 	if (first > 0 && !field_equals(entry, "domain", ""))
-		fprintf(out, _("  These are the newest. For more, type: meshctl trace %s\n"),
+		fprintf(out, _("  Showing only the newest messages. For more, run:\n    meshctl trace %s\n"),
 		        field_word(entry, "domain"));
 	for (size_t i = first; i < count; i++) {
 		const json_t *message = json_array_get(messages, i);
 		const char *reason = field_text(message, "reason");
 
-		fprintf(out, "  %-7s <%s> -> <%s>%s%s\n", age_text(field_integer(message, "age_s")).text,
+		fprintf(out, "  %-8s <%s> -> <%s>%s%s\n", age_text(field_integer(message, "age_s")).text,
 		        field_text(message, "sender"), field_text(message, "recipient"),
 		        field_flag(message, "on_hold") ? ", " : "",
 		        field_flag(message, "on_hold") ? _("on hold") : "");
@@ -199,14 +201,14 @@ static void print_outbound_heading(FILE *out, const json_t *entry)
 
 	if (relay == NULL)
 		fprintf(out,
-		        ngettext("Queued here on its way out, from %s: %lld message, %s old\n",
-		                "Queued here on their way out, from %s: %lld messages, the oldest %s\n",
+		        ngettext("Outbound mail queued here from %s: %lld message, %s old\n",
+		                "Outbound mail queued here from %s: %lld messages, oldest %s\n",
 		                (unsigned long)count),
 		        domain, count, age.text);
 	else
 		fprintf(out,
-		        ngettext("%s has yet to send out, from %s: %lld message, %s old\n",
-		                "%s has yet to send out, from %s: %lld messages, the oldest %s\n",
+		        ngettext("Outbound mail queued at %s from %s: %lld message, %s old\n",
+		                "Outbound mail queued at %s from %s: %lld messages, oldest %s\n",
 		                (unsigned long)count),
 		        member_label(relay).text, domain, count, age.text);
 }
@@ -223,13 +225,12 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 	else if (relay == NULL)
 		fprintf(out,
 		        ngettext("Queued here for %s: %lld message, %s old\n",
-		                "Queued here for %s: %lld messages, the oldest %s\n", (unsigned long)count),
+		                "Queued here for %s: %lld messages, oldest %s\n", (unsigned long)count),
 		        domain, count, age.text);
 	else
 		fprintf(out,
-		        ngettext("%s reports for %s: %lld message queued, %s old\n",
-		                "%s reports for %s: %lld messages queued, the oldest %s\n",
-		                (unsigned long)count),
+		        ngettext("Queued at %s for %s: %lld message, %s old\n",
+		                "Queued at %s for %s: %lld messages, oldest %s\n", (unsigned long)count),
 		        member_label(relay).text, domain, count, age.text);
 	if (field_integer(entry, "lifetime_s") > 0)
 		fprintf(out, "  %s: %s\n", _("Queue lifetime"),
@@ -269,5 +270,5 @@ void render_log(FILE *out, const json_t *view)
 		        field_text(entry, "priority"), field_text(entry, "line"));
 	}
 	if (json_array_size(view) == 0)
-		fprintf(out, "%s\n", _("Nothing was found in the log."));
+		fprintf(out, "%s\n", _("No log entries found."));
 }

@@ -8,8 +8,9 @@
  *   {handle}       {member} as the argument of a command: its name, or a prefix of its key
  *   {as}           " as OTHER_NAME" if that member's name is too like another's to be used; else nothing
  *   {key}          that member's whole key
- *   {ask}          "ask MEMBER to type: ", or nothing if the member is this server
  *   {domain} {host} {address} {preference} {count}     the finding's fields of the same meaning
+ *   {messages} {recipients} {connections} {days}       {count} with its unit, such as "1 message"
+ *   {queueing}     a sentence about how long the relays will queue our mail
  *   {pool}         the pool zone, and {parent} the zone that delegates it
  *   {records}      the A records of a static MX, each with a line feed; nothing if the MX is in a pool
  *   {own_mx}       the MX record for the domain's own address, with a line feed, if that is our server's
@@ -21,7 +22,7 @@
  *   {expired}      when a signature or a message expires, as local time; {time} is the present
  *   {mx} {vpn_address} {public_address} {port}         facts about this server
  *   {home}         the setting `home`, without pins; and {home_port} its port
- *   {start_mta}    the command that starts the home's mail server, if it is known; else words
+ *   {mta_unit}     the mail server's systemd unit
  *   {path}         the directory of the ingress, unless a fact names another
  *   {config_error} {config_remedy}                     what is wrong in a configuration file
  *
@@ -49,7 +50,9 @@ struct message_template {
 	const char *text;     /* describes the problem */
 	const char *caveat;   /* follows the text if the finding has a detail; or NULL */
 	const char *quote;    /* introduces the finding's quoted `reason`; NULL if it has none */
-	const char *remedy;   /* one step per line; NULL if the operator can only wait */
+	const char *impact;   /* what happens to mail in the meantime, printed after the quotation; or NULL */
+	/* Sentences, with commands and records on indented lines. NULL if the operator can only wait. */
+	const char *remedy;
 	/* Replaces the remedy if the finding "is_removable". For advice to delete something. */
 	const char *removal;
 	const char *own_remedy;     /* replaces the remedy if {member} is this server; or NULL */

@@ -38,7 +38,7 @@ struct outage_sentence waiting_sentence(const json_t *view)
 
 	if (count > 0)
 		snprintf(sentence.text, sizeof sentence.text,
-		        ngettext("%lld message waits at %s.", "%lld messages wait at %s.",
+		        ngettext("%lld message is waiting at %s.", "%lld messages are waiting at %s.",
 		                (unsigned long)count),
 		        count, relay_names(waiting).text);
 	return sentence;
@@ -52,8 +52,8 @@ struct outage_sentence kept_sentence(const json_t *view)
 
 	if (count > 0)
 		snprintf(sentence.text, sizeof sentence.text,
-		        ngettext("%s kept %lld message for you. It came %s.",
-		                "%s kept %lld messages for you. The last came %s.", (unsigned long)count),
+		        ngettext("%s delivered %lld queued message %s.",
+		                "%s delivered %lld queued messages, most recently %s.", (unsigned long)count),
 		        relay_names(kept).text, count, ago_label(field_integer(kept, "age_s")).text);
 	return sentence;
 }
@@ -69,7 +69,7 @@ struct outage_sentence rescue_sentence(const json_t *view)
 		        field_object(json_array_get(domains, i), "diagnosis"), "code", "mta_down");
 	if (is_useful)
 		snprintf(sentence.text, sizeof sentence.text, "%s",
-		        _("To read copies of your queued mail, type: meshctl rescue Maildir"));
+		        _("To read queued mail in the meantime:\n  meshctl rescue Maildir"));
 	return sentence;
 }
 

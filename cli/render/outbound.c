@@ -49,17 +49,17 @@ static void add_last_message(json_t *lines, const json_t *outbound)
 {
 	if (json_object_get(outbound, "sent_age_s") != NULL)
 		add_line(lines,
-		        json_sprintf(_("It last handed a message to an exit %s."),
-		                ago(outbound, "sent_age_s").text),
+		        json_sprintf(
+		                _("Last handed a message to an exit %s."), ago(outbound, "sent_age_s").text),
 		        NULL);
 	else if (json_object_get(outbound, "login_age_s") != NULL)
 		add_line(lines,
-		        json_sprintf(_("It logged in %s. No message has left yet."),
+		        json_sprintf(_("Logged in %s, but has not sent any mail yet."),
 		                ago(outbound, "login_age_s").text),
 		        NULL);
 	else
 		add_sentence(lines,
-		        _("It has sent nothing yet. To see its settings, type: meshctl setup outbound"));
+		        _("No mail sent yet. To see the settings it needs, run:\n  meshctl setup outbound"));
 }
 
 static void add_recent_mail(json_t *lines, const json_t *outbound)
@@ -87,17 +87,21 @@ static void add_server(json_t *paragraphs, const json_t *outbound)
 	json_t *lines = add_paragraph(paragraphs, json_string(_("Your mail server")), "");
 
 	if (!field_flag(outbound, "is_listening"))
-		add_sentence(lines, _("It can't hand over mail: port 925 is closed."));
+		add_sentence(lines, _("Cannot submit mail because port 925 is closed."));
 	add_last_message(lines, outbound);
 	if (field_integer(deferrals, "count") > 0)
 		add_line(lines,
-		        json_sprintf(_("Deferrals since then: %lld. The last was %s:"),
+		        json_sprintf(ngettext("Deferred %lld time since then, %s:",
+		                             "Deferred %lld times since then, most recently %s:",
+		                             (unsigned long)field_integer(deferrals, "count")),
 		                field_integer(deferrals, "count"), ago(deferrals, "age_s").text),
 		        deferrals);
 	add_recent_mail(lines, outbound);
 	if (field_integer(failed, "count") > 0)
 		add_line(lines,
-		        json_sprintf(_("Failed logins: %lld. The last was %s, from %s."),
+		        json_sprintf(ngettext("%lld failed login, %s from %s.",
+		                             "%lld failed logins, most recently %s from %s.",
+		                             (unsigned long)field_integer(failed, "count")),
 		                field_integer(failed, "count"), ago(failed, "age_s").text,
 		                field_word(failed, "address")),
 		        NULL);
@@ -111,14 +115,13 @@ static void add_answers(json_t *lines, const json_t *exit)
 	const json_t *probe = field_object(exit, "probe"), *message = field_object(exit, "last_message");
 
 	if (probe == NULL)
-		add_sentence(lines, _("It has not been probed."));
+		add_sentence(lines, _("Not tested yet."));
 	else if (field_flag(probe, "is_accepted"))
-		add_line(lines, json_sprintf(_("It accepted a probe %s."), ago(probe, "age_s").text), NULL);
+		add_line(lines, json_sprintf(_("Accepted a test %s."), ago(probe, "age_s").text), NULL);
 	else
-		add_line(lines, json_sprintf(_("A probe failed %s:"), ago(probe, "age_s").text), probe);
+		add_line(lines, json_sprintf(_("Failed a test %s:"), ago(probe, "age_s").text), probe);
 	if (message != NULL)
-		add_line(lines,
-		        json_sprintf(_("Its last answer to your mail, %s:"), ago(message, "age_s").text),
+		add_line(lines, json_sprintf(_("Last reply to your mail, %s:"), ago(message, "age_s").text),
 		        message);
 }
 
@@ -128,19 +131,20 @@ static void add_names(json_t *lines, const json_t *report)
 	json_t *text;
 
 	if (field_equals(report, "names", "ok"))
-		text = json_sprintf(_("It sends from %s. PTR and HELO name are right."), address);
+		text = json_sprintf(_("Sends from %s. The PTR record and HELO name are correct."), address);
 	else if (field_equals(report, "names", "no_ptr"))
 		text = json_sprintf(
-		        _("Its address %s has no PTR record. Many receivers refuse such mail."), address);
+		        _("%s has no PTR record, so many servers will reject its mail."), address);
 	else if (field_equals(report, "names", "ptr_elsewhere"))
-		text = json_sprintf(
-		        _("Its PTR name %s doesn't lead back to %s. Many receivers refuse such mail."), ptr,
-		        address);
+		text = json_sprintf(_("The PTR name %s does not resolve back to %s, so many servers will "
+		                      "reject its mail."),
+		        ptr, address);
 	else if (field_equals(report, "names", "helo_elsewhere"))
 		text = json_sprintf(
-		        _("Its HELO name doesn't lead to %s. Many receivers refuse such mail."), address);
+		        _("The HELO name does not resolve to %s, so many servers will reject its mail."),
+		        address);
 	else
-		text = json_string(_("Its PTR and HELO name are not tested yet."));
+		text = json_string(_("The PTR record and HELO name have not been tested yet."));
 	add_line(lines, text, NULL);
 }
 
@@ -149,20 +153,21 @@ static void add_report(json_t *lines, const json_t *report)
 	const json_t *stuck = field_object(report, "stuck");
 
 	if (field_equals(report, "port", "blocked"))
-		add_sentence(lines, _("Its outgoing port 25 is blocked."));
+		add_sentence(lines, _("Outgoing port 25 is blocked."));
 	else if (!field_equals(report, "port", "open"))
-		add_sentence(
-		        lines, _("Its outgoing port 25 is not tested yet. Your first message does that."));
+		add_sentence(lines, _("Outgoing port 25 will be tested when you send your first message."));
 	add_names(lines, report);
 	add_line(lines,
-	        json_sprintf(_("You have used %lld of your %lld recipients a day."),
+	        json_sprintf(_("You have used %lld of %lld recipients per day."),
 	                field_integer(report, "used"), field_integer(report, "limit")),
 	        NULL);
 	if (!field_flag(report, "carries_bounces"))
-		add_sentence(lines, _("It carries none of your server's bounces."));
+		add_sentence(lines, _("Does not relay bounces from your mail server."));
 	if (field_integer(stuck, "count") > 0)
 		add_line(lines,
-		        json_sprintf(_("Your mail is stuck there. Recipients: %lld, the oldest for %s:"),
+		        json_sprintf(ngettext("Mail to %lld recipient has been stuck there for %s:",
+		                             "Mail to %lld recipients has been stuck there for up to %s:",
+		                             (unsigned long)field_integer(stuck, "count")),
 		                field_integer(stuck, "count"), age_text(field_integer(stuck, "age_s")).text),
 		        stuck);
 }
@@ -171,7 +176,7 @@ static void add_exit(json_t *paragraphs, const json_t *exit)
 {
 	const json_t *report = field_object(exit, "report");
 	/* A probe shows only that the exit accepts mail, so a working exit gets facts but no verdict. */
-	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("The exit %s"), field_word(exit, "name")),
+	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("Exit %s"), field_word(exit, "name")),
 	        field_equals(exit, "state", "broken") ? "broken" : "");
 
 	add_answers(lines, exit);
@@ -193,16 +198,18 @@ static void add_spf(json_t *paragraphs, const json_t *records)
 
 		if (field_equals(record, "state", "broken")) {
 			state = "broken";
-			add_line(faults, json_sprintf(_("The record of %s lacks an exit."), domain), NULL);
+			add_line(faults, json_sprintf(_("The record for %s is missing an exit."), domain),
+			        NULL);
 		} else if (!field_equals(record, "state", "proven")) {
 			state = strcmp(state, "broken") == 0 ? state : "untested";
-			add_line(faults, json_sprintf(_("The record of %s is not tested."), domain), record);
+			add_line(faults, json_sprintf(_("The record for %s has not been checked."), domain),
+			        record);
 		}
 	}
 	lines = add_paragraph(paragraphs, json_string("SPF"), state);
 	json_array_extend(lines, faults);
 	if (json_array_size(faults) == 0)
-		add_sentence(lines, _("Each of your domains lists each exit."));
+		add_sentence(lines, _("All of your domains list all of your exits."));
 	json_decref(faults);
 	json_decref(lines);
 }
@@ -268,7 +275,7 @@ static void print_paragraph(FILE *out, const json_t *paragraph)
 	for (size_t i = 0; i < json_array_size(lines); i++) {
 		fprintf(out, "%*s", LINE_INDENT, "");
 		print_wrapped(out, LINE_INDENT, field_text(json_array_get(lines, i), "text"));
-		print_quotation(out, LINE_INDENT, field_text(json_array_get(lines, i), "quotation"));
+		print_quotation(out, LINE_INDENT + 2, field_text(json_array_get(lines, i), "quotation"));
 	}
 }
 
@@ -277,7 +284,7 @@ void print_outbound(FILE *out, const json_t *view)
 	json_t *paragraphs = outbound_paragraphs_new(view);
 
 	if (json_array_size(paragraphs) > 0)
-		fprintf(out, "%s\n", _("Outbound mail"));
+		fprintf(out, "\n%s\n", _("Outbound mail"));
 	for (size_t i = 0; i < json_array_size(paragraphs); i++)
 		print_paragraph(out, json_array_get(paragraphs, i));
 	json_decref(paragraphs);

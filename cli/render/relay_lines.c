@@ -7,16 +7,21 @@
 #include "cli/render/age.h"
 #include "cli/render/text.h"
 
-enum { NAME_COLUMNS = 16, DNS_COLUMNS = 17, STATE_COLUMNS = 12, CANARY_COLUMNS = 16 };
+enum { COLUMN_NAME, COLUMN_STATE, COLUMN_DNS, COLUMN_TEST, COLUMN_MESSAGES, COLUMN_COUNT };
+enum { COLUMN_GAP = 2, LISTING_NAME_WIDTH = 14 };
+
+struct row {
+	struct label cells[COLUMN_COUNT];
+};
 
 /* Why we count a relay as failing, by its status (proto/membership/relay_decision.h). */
 static const struct code_text faults[] = {
         {"not_serving", N_("it has not agreed to relay for you yet")},
         {"draining", N_("it is draining")},
         {"no_session", N_("it is not connected")},
-        {"mta_down", N_("it says that its Postfix is down")},
-        {"canaries_fail", N_("test messages through it fail")},
-        {"untested", N_("no test message has come through it yet")},
+        {"mta_down", N_("it reports that its Postfix is down")},
+        {"canaries_fail", N_("test messages are failing")},
+        {"untested", N_("no test message has arrived yet")},
         {NULL, NULL},
 };
 
@@ -38,61 +43,75 @@ static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 		return;
 	if (strcmp(standing, "untested") == 0 && !field_flag(relay, "is_left_out"))
 		return; /* its row says so already */
-	fputs("    ", out);
+	fputs("  ", out);
 	if (field_equals(view, "pool", "")) /* nobody acts on the decision */
-		fprintf(out, _("At present %s.\n"), code_text_get(faults, standing));
+		fprintf(out, _("Currently, %s.\n"), code_text_get(faults, standing));
 	else if (field_flag(relay, "is_left_out"))
-		fprintf(out, _("Left out: %s.\n"), code_text_get(faults, standing));
+		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(faults, standing));
 	else
-		fprintf(out, _("Kept, since most of your relays fail: %s.\n"),
+		fprintf(out, _("Still in DNS because most of your relays are failing, but\n  %s.\n"),
 		        code_text_get(faults, standing));
 }
 
-/* Prints `text`, padded to `columns` with at least one blank. printf() would pad by bytes, not characters. */
-static void print_cell(FILE *out, const char *text, int columns)
+static void set_cell(struct row *row, int column, const char *text)
 {
-	int gap = columns - text_width(text, strlen(text));
-
-	fprintf(out, "%s%*s", text, gap > 1 ? gap : 1, "");
+	snprintf(row->cells[column].text, sizeof row->cells[column].text, "%s", text);
 }
 
-static void print_in_dns(FILE *out, const json_t *view, const json_t *relay)
+static struct row header_row(void)
 {
-	long long giving = field_integer(relay, "name_servers"),
-	          all = field_integer(view, "name_server_count");
-	char text[64];
+	struct row row;
 
-	if (giving > 0 && giving < all)
-		snprintf(text, sizeof text, _("at %lld of %lld"), giving, all);
-	else
-		snprintf(text, sizeof text, "%s", field_flag(relay, "in_dns") ? _("yes") : _("no"));
-	print_cell(out, text, DNS_COLUMNS);
+	set_cell(&row, COLUMN_NAME, "RELAY");
+	set_cell(&row, COLUMN_STATE, _("STATUS"));
+	set_cell(&row, COLUMN_DNS, _("IN DNS"));
+	set_cell(&row, COLUMN_TEST, _("LAST TEST"));
+	set_cell(&row, COLUMN_MESSAGES, _("MESSAGES (30 DAYS)"));
+	return row;
 }
 
-static void print_relay(FILE *out, const json_t *view, const json_t *relay, double total)
+/* `total` is the number of messages delivered by all relays. */
+static struct row relay_row(const json_t *view, const json_t *relay, double total)
 {
+	long long listed_by = field_integer(relay, "name_servers");
+	long long name_servers = field_integer(view, "name_server_count");
 	long long messages = field_integer(relay, "messages");
-	bool has_canary = json_object_get(relay, "canary_age_s") != NULL;
+	bool is_tested = json_object_get(relay, "canary_age_s") != NULL;
+	struct row row;
 
-	fputs("  ", out);
-	print_cell(out, member_label(relay).text, NAME_COLUMNS - 2);
-	print_in_dns(out, view, relay);
-	print_cell(out, evidence_word(relay_state(relay)), STATE_COLUMNS);
-	print_cell(out, has_canary ? ago_label(field_integer(relay, "canary_age_s")).text : _("none yet"),
-	        CANARY_COLUMNS);
+	set_cell(&row, COLUMN_NAME, member_label(relay).text);
+	set_cell(&row, COLUMN_STATE, evidence_word(relay_state(relay)));
+	set_cell(&row, COLUMN_DNS, field_flag(relay, "in_dns") ? _("yes") : _("no"));
+	set_cell(&row, COLUMN_TEST, is_tested ? ago_label(field_integer(relay, "canary_age_s")).text : "-");
+	set_cell(&row, COLUMN_MESSAGES, "0");
+	if (listed_by > 0 && listed_by < name_servers)
+		snprintf(row.cells[COLUMN_DNS].text, sizeof(struct label), _("%lld of %lld servers"),
+		        listed_by, name_servers);
 	if (messages > 0 && total > 0)
-		fprintf(out, "%.0f %% (%lld)\n", 100 * (double)messages / total, messages);
-	else
-		fprintf(out, "%s\n", _("none"));
-	print_decision(out, view, relay);
-	if (json_object_get(relay, "outside_mail_age_s") != NULL)
-		fprintf(out, _("    No member reaches its port 25, but mail from outside did, %s.\n"),
-		        ago_label(field_integer(relay, "outside_mail_age_s")).text);
+		snprintf(row.cells[COLUMN_MESSAGES].text, sizeof(struct label), "%lld (%.0f%%)", messages,
+		        100 * (double)messages / total);
+	return row;
 }
 
-/* Prints "Queue lifetime: ana 30 d, rosa 14 d" for the relays that have reported one. */
-static void print_lifetimes(FILE *out, const json_t *relays)
+static void widen_columns(int widths[COLUMN_COUNT], struct row row)
 {
+	for (int i = 0; i < COLUMN_COUNT; i++) {
+		int width = text_width(row.cells[i].text, strlen(row.cells[i].text));
+
+		widths[i] = width > widths[i] ? width : widths[i];
+	}
+}
+
+static void print_row(FILE *out, const int widths[COLUMN_COUNT], struct row row)
+{
+	for (int i = 0; i < COLUMN_MESSAGES; i++)
+		print_cell(out, row.cells[i].text, widths[i] + COLUMN_GAP);
+	fprintf(out, "%s\n", row.cells[COLUMN_MESSAGES].text);
+}
+
+void print_queue_lifetimes(FILE *out, const json_t *view)
+{
+	const json_t *relays = json_object_get(view, "relay_paths");
 	bool has_any = false;
 
 	for (size_t i = 0; i < json_array_size(relays); i++) {
@@ -115,35 +134,43 @@ static void print_lifetimes(FILE *out, const json_t *relays)
 void print_relay_lines(FILE *out, const json_t *view)
 {
 	const json_t *relays = json_object_get(view, "relay_paths");
+	int widths[COLUMN_COUNT] = {0};
 	double total = 0;
 
 	if (json_array_size(relays) == 0)
 		return;
 	for (size_t i = 0; i < json_array_size(relays); i++)
 		total += (double)field_integer(json_array_get(relays, i), "messages");
-	print_cell(out, _("Your relays"), NAME_COLUMNS);
-	print_cell(out, _("in DNS"), DNS_COLUMNS);
-	print_cell(out, _("state"), STATE_COLUMNS);
-	print_cell(out, _("last canary"), CANARY_COLUMNS);
-	fprintf(out, "%s\n", _("mail in 30 days"));
+	widen_columns(widths, header_row());
 	for (size_t i = 0; i < json_array_size(relays); i++)
-		print_relay(out, view, json_array_get(relays, i), total);
-	print_lifetimes(out, relays);
+		widen_columns(widths, relay_row(view, json_array_get(relays, i), total));
+	fputc('\n', out);
+	print_row(out, widths, header_row());
+	for (size_t i = 0; i < json_array_size(relays); i++) {
+		const json_t *relay = json_array_get(relays, i);
+
+		print_row(out, widths, relay_row(view, relay, total));
+		print_decision(out, view, relay);
+		if (json_object_get(relay, "outside_mail_age_s") != NULL)
+			fprintf(out,
+			        _("  No member can test its port 25, but it received outside mail %s.\n"),
+			        ago_label(field_integer(relay, "outside_mail_age_s")).text);
+	}
 	if (json_array_size(relays) == 1 && field_flag(json_array_get(relays, 0), "is_self"))
 		print_wrapped(out, 0,
-		        _("You have no backup MX yet: while this machine is down, senders keep your mail for "
-		          "some days. That changes when a friend relays, and you allow it."));
+		        _("You have no backup MX yet. If this machine goes down, senders will retry for only "
+		          "a few days. To add one, allow a friend to relay for you."));
 }
 
 /* A publisher's decision on a relay, by its status (proto/pool/relay_filter.h). */
 static const struct code_text listings[] = {
-        {"reached", N_("listed: it answers")},
-        {"kept", N_("listed: it doesn't answer, but neither do most of the others")},
-        {"last_resort", N_("listed: the member leaves it out, but no other answers")},
-        {"left_out", N_("not listed: the member leaves it out")},
-        {"silent", N_("not listed: it doesn't answer")},
-        {"unprobed", N_("not listed: its address is not tested yet")},
-        {"wrong_host", N_("not listed: another server answers at its address")},
+        {"reached", N_("listed: responding")},
+        {"kept", N_("listed: not responding, but neither are most other relays")},
+        {"last_resort", N_("listed: withdrawn by the member, but no other relay responds")},
+        {"left_out", N_("not listed: withdrawn by the member")},
+        {"silent", N_("not listed: not responding")},
+        {"unprobed", N_("not listed: address not tested yet")},
+        {"wrong_host", N_("not listed: a different server responds at its address")},
         {NULL, NULL},
 };
 
@@ -152,22 +179,20 @@ const char *listing_text(const char *listing)
 	return code_text_get(listings, listing);
 }
 
-void print_listing_lines(FILE *out, const json_t *view, size_t max)
+void print_listing_lines(FILE *out, const json_t *view)
 {
 	const json_t *entries = json_object_get(view, "listings");
 	const char *previous = "";
 
-	for (size_t i = 0; i < json_array_size(entries) && i < max; i++) {
+	for (size_t i = 0; i < json_array_size(entries); i++) {
 		const json_t *entry = json_array_get(entries, i), *member = field_object(entry, "member");
 
 		if (!field_equals(member, "key", previous))
-			fprintf(out, _("In your copy of the zone, under the name of %s:\n"),
+			fprintf(out, _("\nRelays for %s in your copy of the zone:\n"),
 			        member_label(member).text);
 		previous = field_text(member, "key");
 		fputs("  ", out);
-		print_cell(out, member_label(field_object(entry, "relay")).text, NAME_COLUMNS - 2);
+		print_cell(out, member_label(field_object(entry, "relay")).text, LISTING_NAME_WIDTH);
 		fprintf(out, "%s\n", listing_text(field_text(entry, "listing")));
 	}
-	if (json_array_size(entries) > max)
-		fprintf(out, "%s\n", _("There are more. For one domain, type: meshctl why DOMAIN"));
 }

@@ -13,6 +13,7 @@
 typedef void render_fn(FILE *out, const json_t *view);
 
 void render_status(FILE *out, const json_t *view);            /* status.c */
+void render_status_details(FILE *out, const json_t *view);    /* status.c: `why` without a domain */
 void render_why(FILE *out, const json_t *view);               /* why.c */
 void render_members(FILE *out, const json_t *view);           /* lists.c */
 void render_routes(FILE *out, const json_t *view);            /* lists.c */
@@ -30,15 +31,6 @@ void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mai
  */
 void annotate_status(json_t *view);
 void annotate_why(json_t *view);
-
-/* Returns the first line of `status`, translated, as a new JSON string. */
-json_t *status_headline_new(const json_t *view);
-
-/*
- * Returns the translated description of a working stage of the mail path, such as "the name servers answer".
- * An unknown `stage` is returned as it is.
- */
-const char *stage_description(const char *stage);
 
 /*
  * Returns the translated text for `cause`, the code of why the ingress itself refused a message. Returns NULL

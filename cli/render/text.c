@@ -61,7 +61,7 @@ struct label member_label(const json_t *member)
 	if (sponsor[0] == '\0')
 		snprintf(label.text, sizeof label.text, "%s", name);
 	else
-		snprintf(label.text, sizeof label.text, _("%s (through %s)"), name, sponsor);
+		snprintf(label.text, sizeof label.text, _("%s (via %s)"), name, sponsor);
 	return label;
 }
 
@@ -98,12 +98,13 @@ int text_width(const char *text, size_t length)
 	return width;
 }
 
-void print_wrapped(FILE *out, int column, const char *text)
+/* Prints the first line of `text`, wrapped at spaces. */
+static void print_wrapped_line(FILE *out, int column, const char *text)
 {
 	int cursor = column;
 
-	while (*text != '\0') {
-		size_t length = strcspn(text, " ");
+	while (*text != '\0' && *text != '\n') {
+		size_t length = strcspn(text, " \n");
 		int width = text_width(text, length);
 
 		if (cursor > column && cursor + 1 + width > SCREEN_WIDTH) {
@@ -119,6 +120,30 @@ void print_wrapped(FILE *out, int column, const char *text)
 		text += *text == ' ';
 	}
 	fputc('\n', out);
+}
+
+void print_wrapped(FILE *out, int column, const char *text)
+{
+	for (;;) {
+		size_t length = strcspn(text, "\n");
+
+		if (text[0] == ' ')
+			fprintf(out, "%.*s\n", (int)length, text);
+		else
+			print_wrapped_line(out, column, text);
+		if (text[length] == '\0')
+			return;
+		text += length + 1;
+		fprintf(out, "%*s", column, "");
+	}
+}
+
+void print_indented(FILE *out, int column, const char *text)
+{
+	if (text[0] == '\0')
+		return;
+	fprintf(out, "%*s", column, "");
+	print_wrapped(out, column, text);
 }
 
 void print_wrapped_with(FILE *out, int column, const char *text, const char *value)
@@ -162,22 +187,11 @@ void print_quotation(FILE *out, int column, const char *text)
 	}
 }
 
-void print_remedy(FILE *out, int column, const char *remedy)
+void print_cell(FILE *out, const char *text, int columns)
 {
-	const char *title = _("To do: ");
-	int title_width = text_width(title, strlen(title));
+	int gap = columns - text_width(text, strlen(text));
 
-	for (const char *line = remedy; *line != '\0';) {
-		size_t length = strcspn(line, "\n");
-
-		if (line == remedy)
-			fprintf(out, "%*s" STYLE_STRONG "%s" STYLE_END, column, "", title);
-		else
-			fprintf(out, "%*s", column + title_width, "");
-		fprintf(out, "%.*s\n", (int)length, line);
-		line += length;
-		line += *line == '\n';
-	}
+	fprintf(out, "%s%*s", text, gap > 1 ? gap : 1, "");
 }
 
 const char *code_text_get(const struct code_text *table, const char *code)
@@ -203,9 +217,9 @@ const char *state_style(const char *state)
 const char *evidence_word(const char *state)
 {
 	static const struct code_text words[] = {
-	        {"proven", N_("proven")},
+	        {"proven", N_("OK")},
 	        {"untested", N_("untested")},
-	        {"broken", N_("broken")},
+	        {"broken", N_("failing")},
 	        {NULL, NULL},
 	};
 

@@ -58,8 +58,14 @@ struct label time_label(long long unix_s, bool with_seconds);
 /* Returns the number of columns that `length` bytes of UTF-8 take, counting one per code point. */
 int text_width(const char *text, size_t length);
 
-/* Prints `text` and a newline, wrapped at blanks. The cursor is at `column`, where further lines begin. */
+/*
+ * Prints `text` and a newline, word-wrapped. The cursor must be at `column`, where later lines also start.
+ * Lines that begin with a space are commands or DNS records. They are never wrapped, so they can be pasted.
+ */
 void print_wrapped(FILE *out, int column, const char *text);
+
+/* Like print_wrapped(), but starts at the beginning of a line. Prints nothing if `text` is empty. */
+void print_indented(FILE *out, int column, const char *text);
 
 /* Like print_wrapped(), with `value` in place of the first "%s" of `text`, if any. `text` may be untrusted.
  */
@@ -71,9 +77,8 @@ void print_wrapped_with(FILE *out, int column, const char *text, const char *val
  */
 void print_quotation(FILE *out, int column, const char *text);
 
-/* Prints "To do:" and the lines of `remedy`, indented by `column` and unwrapped, so that they can be pasted.
- */
-void print_remedy(FILE *out, int column, const char *remedy);
+/* Prints `text`, padded to `columns` with at least one space. printf() would count bytes, not characters. */
+void print_cell(FILE *out, const char *text, int columns);
 
 /* Returns the STYLE_ of output.h for the state of a server, domain or stage. An unknown one is not green. */
 const char *state_style(const char *state);

@@ -12,17 +12,18 @@ enum { INDENT = 2 };
 
 /* Texts for the states of a message. The %s in each is the relay's name. */
 static const struct code_text state_texts[] = {
-        {"delivered", N_("Delivered: %s brought it, and your mail server accepted it.")},
-        {"deferred", N_("Deferred: it came through %s. Whoever has it was told to try again later.")},
-        {"refused", N_("Refused: it came through %s. The sender was told so.")},
-        {"quarantined", N_("In quarantine: %s brought it, and it could not be delivered.")},
-        {"envelope_only", N_("Lost: %s brought it, it could not be delivered, and the quarantine was full.")},
-        {"left_quarantine", N_("Was in quarantine: %s brought it. It has been released or deleted since.")},
+        {"delivered", N_("Delivered: relayed by %s and accepted by your mail server.")},
+        {"deferred", N_("Deferred: relayed by %s. The sending server was told to retry later.")},
+        {"refused", N_("Rejected: relayed by %s. The sender was notified.")},
+        {"quarantined", N_("In quarantine: relayed by %s, but could not be delivered.")},
+        {"envelope_only",
+                N_("Lost: relayed by %s, but could not be delivered, and the quarantine was full.")},
+        {"left_quarantine", N_("Was in quarantine: relayed by %s, and later released or deleted.")},
         {"handed_over", N_("Handed over: the exit %s accepted it into its queue. If delivery fails, the "
                            "sender gets a bounce.")},
         {"send-bounced", N_("Bounced: the exit %s could not deliver it.")},
         {"send-deferred", N_("Not sent yet: your server was told to try again later.")},
-        {"send-refused", N_("Not sent: it was refused, so your server returns it to its sender.")},
+        {"send-refused", N_("Not sent: rejected, so your mail server will return it to the sender.")},
         {"queued", N_("Queued at %s.")},
         {"queued_outbound",
                 N_("Not delivered yet: it is queued at the exit %s, which retries for five days.")},
@@ -31,9 +32,9 @@ static const struct code_text state_texts[] = {
 };
 
 static const struct code_text unanswered_texts[] = {
-        {"pending", N_("%s has not answered in time. More may be queued there.")},
-        {"failed", N_("%s cannot list its queue. More may be queued there.")},
-        {"not_connected", N_("%s is not connected. More may be queued there.")},
+        {"pending", N_("%s did not respond in time. More mail may be queued there.")},
+        {"failed", N_("%s cannot list its queue. More mail may be queued there.")},
+        {"not_connected", N_("%s is not connected. More mail may be queued there.")},
         {NULL, NULL},
 };
 
@@ -56,12 +57,12 @@ static void print_message(FILE *out, const json_t *message)
 	        field_text(message, "sender"), field_text(message, "recipient"));
 	print_state(out, INDENT, state_texts, message);
 	if (is_queued)
-		fprintf(out, _("  Its queue ID there: %s\n"), id);
+		fprintf(out, _("  Queue ID: %s\n"), id);
 	if (client[0] != '\0' && strcmp(state, "send-bounced") != 0)
-		fprintf(out, _("  The client was %s.\n"), client);
+		fprintf(out, _("  Client: %s\n"), client);
 	if (field_equals(message, "cause", "rewritten"))
 		fprintf(out, "%*s%s\n", INDENT, "",
-		        _("Its sender is in none of your domains, so postmaster took that place."));
+		        _("The sender was not in one of your domains and was rewritten to postmaster."));
 	if (field_integer(message, "attempts") > 1)
 		fprintf(out, _("  This was the last of %lld attempts.\n"),
 		        field_integer(message, "attempts"));
@@ -69,7 +70,7 @@ static void print_message(FILE *out, const json_t *message)
 		fprintf(out, "%*s%s\n", INDENT, "", cause);
 	print_quotation(out, INDENT, field_text(message, "reply"));
 	if (strcmp(state, "quarantined") == 0)
-		fprintf(out, _("  To read it, type: meshctl quarantine show %s\n"), command_word(id));
+		fprintf(out, _("  To read it, run:\n    meshctl quarantine show %s\n"), command_word(id));
 }
 
 void render_unanswered(FILE *out, const json_t *view)
@@ -83,14 +84,14 @@ void render_trace(FILE *out, const json_t *view)
 	const json_t *messages = json_object_get(view, "messages");
 
 	if (field_flag(view, "is_cut"))
-		fprintf(out, "%s\n", _("Older messages are left out."));
+		fprintf(out, "%s\n", _("Older messages are not shown."));
 	for (size_t i = 0; i < json_array_size(messages); i++)
 		print_message(out, json_array_get(messages, i));
 	if (json_array_size(messages) == 0) {
 		fprintf(out, _("No message from or to %s was found.\n"), field_text(view, "address"));
 		print_wrapped(out, 0,
-		        _("Mail that came straight to your server is only in that server's log. Mail that a "
-		          "relay refused without asking your server is only in that relay's log."));
+		        _("Mail delivered directly to your mail server appears only in its log. Mail that a "
+		          "relay rejected without contacting your server appears only in the relay's log."));
 	}
 	render_unanswered(out, json_object_get(view, "unanswered"));
 }
@@ -99,9 +100,8 @@ const char *refusal_cause_text(const char *cause)
 {
 	static const struct code_text texts[] = {
 	        {"unsafe-address", N_("The sender or the recipient is not a plain address.")},
-	        {"too-large", N_("It is larger than 100 MiB. The quarantine keeps only the beginning of such "
-	                         "a message.")},
-	        {"loop", N_("It came round for the third time: forwarding forms a loop.")},
+	        {"too-large", N_("The message exceeds 100 MiB, so the quarantine keeps only its beginning.")},
+	        {"loop", N_("Forwarding loop: the message arrived for the third time.")},
 	        {NULL, NULL},
 	};
 	const char *text = code_text_get(texts, cause);

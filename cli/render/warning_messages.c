@@ -7,285 +7,322 @@
 #include "cli/i18n.h"
 #include "cli/render/messages.h"
 
-const char own_relay_remedy[] = N_("meshctl service restart relay\nIf that doesn't help, type: meshctl "
-                                   "service log relay; meshctl doctor");
+const char own_relay_remedy[] = N_("Restart the relay:\n"
+                                   "  meshctl service restart relay\n"
+                                   "If that doesn't help, look for the cause:\n"
+                                   "  meshctl service log relay\n"
+                                   "  meshctl doctor");
 
 const struct message_template warning_templates[] = {
 
-        /* Warnings about this server */
+        /* This server */
         {
                 .code = "no_role",
-                .text = N_("This server has no role yet. It can have one of these, or both."),
-                .remedy = N_("meshctl domain add DOMAIN    if there are mailboxes here\n"
-                             "{if no_relay}meshctl setup relay          if the Internet reaches port 25 "
-                             "here: it relays "
-                             "for friends"),
+                .text = N_(
+                        "This server has no role yet. It can receive your mail, relay for friends, or both."),
+                .remedy = N_("If this server hosts mailboxes, add their domain:\n"
+                             "  meshctl domain add DOMAIN\n"
+                             "{if no_relay}If it is reachable from the Internet on port 25, you can make it "
+                             "a relay:\n"
+                             "{if no_relay}  meshctl setup relay"),
         },
         {
                 .code = "no_role",
                 .detail = "no_domains",
-                .text = N_("No friend uses this relay yet. At a friend's server, meshctl status shows the "
-                           "next step. A machine that only relays needs no domain."),
+                .text = N_("None of your friends is using this relay yet. The status screen on their servers "
+                           "shows the next step. A machine that only relays does not need a domain."),
         },
         {
                 .code = "config_invalid",
-                .text = N_("meshd can't use a configuration file. It goes on with the last good "
+                .text = N_("A configuration file is invalid, so meshd is still using the last working "
                            "configuration. {config_error}"),
                 .remedy = "{config_remedy}",
         },
         {
                 .code = "listen_failed",
-                .text = N_("Friends can't connect: meshd can't listen at {vpn_address}."),
+                .text = N_("Friends cannot connect because meshd cannot listen on {vpn_address}."),
                 .quote = N_("The error was:"),
-                .remedy = N_("ss -lntp    shows which program has the port\nStop that one, or type: meshctl "
-                             "config set port PORT"),
+                .remedy = N_("Find the program that is using the port:\n"
+                             "  ss -lntp\n"
+                             "Stop that program, or move meshd to another port:\n"
+                             "  meshctl config set port PORT"),
         },
         {
                 .code = "resolver_down",
                 .failure = "no-configured-resolver",
-                .text = N_("No resolver in meshd.conf works. So meshd can't look up any domain."),
-                .remedy = "meshctl config unset resolvers",
+                .text = N_("None of the resolvers in meshd.conf is working, so meshd cannot look up any "
+                           "domain."),
+                .remedy = N_("To use the system's resolver instead, run:\n"
+                             "  meshctl config unset resolvers"),
         },
         {
                 .code = "resolver_down",
-                .text = N_("This machine's DNS resolver doesn't answer, or gives only errors. So your "
-                           "outgoing mail is deferred, and meshd can't look up any domain."),
-                .remedy = N_("write a resolver that answers, such as your provider's, into /etc/resolv.conf: "
-                             "nameserver ADDRESS\nIf that file names 127.0.0.53, write DNS=ADDRESS into "
-                             "/etc/systemd/resolved.conf instead, and restart systemd-resolved.\nThen "
-                             "restart your mail server, which may have a copy of the old file."),
+                .text = N_("This machine's DNS resolver is not working. Your outbound mail is being "
+                           "deferred, and meshd cannot look up any domain."),
+                .remedy = N_("Put a working resolver, such as your provider's, in /etc/resolv.conf:\n"
+                             "  nameserver ADDRESS\n"
+                             "If that file lists 127.0.0.53, set DNS=ADDRESS in /etc/systemd/resolved.conf "
+                             "instead and restart systemd-resolved.\n"
+                             "Then restart your mail server, which may have a copy of the old file."),
         },
         {
                 .code = "pending",
                 .detail = "resolver",
-                .text = N_("meshd could not test this machine's DNS resolver. It keeps trying."),
-                .quote = N_("The last attempt ended with:"),
+                .text = N_("meshd could not test this machine's DNS resolver and will keep trying."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "alert_not_sent",
-                .text = N_("The last alert could not be sent. So you may not hear of a fault. meshd keeps "
-                           "trying."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("{if smarthost}alerts leave through your exits, so fix those first.\nCheck "
-                             "alert_to and alert_command in meshd.conf.\nThen run: meshctl check"),
+                .text = N_("The last alert could not be sent, so you may not be notified of problems. meshd "
+                           "will keep trying."),
+                .quote = N_("The last attempt failed with:"),
+                .remedy = N_("{if smarthost}Alerts are sent through your exits, so fix any problem with "
+                             "those first.\n"
+                             "Review alert_to and alert_command in meshd.conf.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
+
+        /* Outbound mail */
         {
                 .code = "outbound_bounces",
-                .headline = N_("OUTBOUND MAIL IS BOUNCING"),
-                .text = N_("Your exits have returned {count} messages as undeliverable. The last was for "
-                           "{host}."),
+                .headline = N_("outbound mail is bouncing"),
+                .text = N_("Your exits returned {messages} as undeliverable, most recently for {host}."),
                 .quote = N_("The reason given:"),
-                .remedy = N_("fix the cause, then send another message to {host}.\n"
-                             "That clears this warning, as do three days without a bounce.\n"
-                             "To list the messages, run: meshctl trace {host}"),
+                .remedy = N_("To list the messages, run:\n"
+                             "  meshctl trace {host}\n"
+                             "Fix the cause, then send another message to {host} to clear this warning. It "
+                             "also clears after three days without a bounce."),
         },
         {
                 .code = "outbound_stuck",
                 .detail = "no_smarthost",
-                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
+                .headline = N_("outbound mail is not reaching an exit"),
                 .text = N_("Your mail server's smarthost setting no longer points to port 925, so outbound "
                            "mail bypasses your exits."),
         },
         {
                 .code = "outbound_stuck",
                 .detail = "login",
-                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
-                .text = N_("The last {count} logins at port 925 failed. Your mail server can't send until it "
-                           "logs in."),
+                .headline = N_("outbound mail is not reaching an exit"),
+                .text = N_("The last {count} logins on port 925 failed. Your mail server cannot send until "
+                           "it logs in."),
         },
         {
                 .code = "outbound_stuck",
                 .detail = "deferred",
-                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
-                .text = N_("The last {count} attempts to hand mail to an exit were deferred. Your mail "
-                           "server will bounce that mail after a few days."),
-                .quote = N_("The last attempt ended with:"),
+                .headline = N_("outbound mail is not reaching an exit"),
+                .text = N_("The last {count} attempts to hand mail to an exit were deferred."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("Your mail server will retry for a few days, then bounce the mail."),
         },
         {
                 .code = "outbound_stuck",
-                .headline = N_("OUTBOUND MAIL IS NOT REACHING AN EXIT"),
-                .text = N_("Outbound mail is stuck in your mail server's queue ({count} waiting) and will "
-                           "bounce after a few days."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("if an exit reports a daily limit, wait or ask its operator to raise it.\n"
-                             "Otherwise apply the settings printed by: meshctl setup outbound\n"
-                             "Then flush your server's queue. For Postfix and Exim, run: sendmail -q"),
+                .headline = N_("outbound mail is not reaching an exit"),
+                .text = N_("Outbound mail is stuck in your mail server's queue ({messages})."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("Your mail server will retry for a few days, then bounce the mail."),
+                .remedy = N_("If an exit reports a daily limit, wait or ask its operator to raise it. "
+                             "Otherwise, apply the settings printed by:\n"
+                             "  meshctl setup outbound\n"
+                             "Then flush your mail server's queue. For Postfix and Exim, run:\n"
+                             "  sendmail -q"),
         },
         {
                 .code = "outbound_incomplete",
                 .detail = "no_friend",
-                .text = N_("Your exit {host} is not used. No friend of that name may carry your mail. "
-                           "While its address is in your SPF record, it can still send in your name."),
+                .text = N_("Your exit {host} is not being used, because it is not a friend that you allow to "
+                           "carry your mail. It can still send in your name as long as its address is in "
+                           "your SPF record."),
         },
         {
                 .code = "outbound_incomplete",
                 .detail = "no_password",
-                .text = N_(
-                        "Your mail server can't send through your exits. Port 925 is closed, because it has "
-                        "no password."),
+                .text = N_("Your mail server cannot send through your exits. Port 925 is closed because no "
+                           "password is set."),
         },
         {
                 .code = "outbound_incomplete",
-                .text = N_("The mail that your server sends to port 925 can't leave: no exit is named."),
-                .remedy = "meshctl setup outbound",
+                .text = N_("No exit is configured, so mail submitted on port 925 cannot be sent."),
+                .remedy = "  meshctl setup outbound",
         },
         {
                 .code = "smarthost_down",
-                .text = N_("Your mail server can't send through your exits. The ingress can't listen at port "
-                           "925."),
-                .quote = N_("The error:"),
-                .remedy = N_("see whether another program has the port: ss -lntp 'sport = :925'\n"
-                             "Stop that program. Then type: meshctl service restart ingress"),
+                .text = N_("Your mail server cannot send through your exits. The ingress cannot listen on "
+                           "port 925."),
+                .quote = N_("The error was:"),
+                .remedy = N_("Find the program that is using the port:\n"
+                             "  ss -lntp 'sport = :925'\n"
+                             "Stop that program, then restart the ingress:\n"
+                             "  meshctl service restart ingress"),
         },
         {
                 .code = "exit_fails",
                 .detail = "no_offer",
-                .text = N_("{member} no longer offers to be your exit. Mail that no exit takes waits at your "
-                           "server, and bounces after some days."),
+                .text = N_("{member} is no longer offering to be your exit."),
+                .impact = N_("Unless another exit accepts it, outbound mail waits on your mail server and "
+                             "bounces after a few days."),
         },
         {
                 .code = "exit_fails",
                 .detail = "port_blocked",
-                .text = N_(
-                        "Your exit {member} reports that its outgoing port 25 is blocked. Mail that no exit "
-                        "takes waits at your server, and bounces after some days."),
+                .text = N_("Your exit {member} reports that its outgoing port 25 is blocked."),
+                .impact = N_("Unless another exit accepts it, outbound mail waits on your mail server and "
+                             "bounces after a few days."),
+        },
+        {
+                .code = "exit_fails",
+                .text = N_("Your exit {member} is not accepting your mail."),
+                .quote = N_("The test failed with:"),
+                .impact = N_("Unless another exit accepts it, outbound mail waits on your mail server and "
+                             "bounces after a few days."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl setup exit\n"
+                             "  {remote}meshctl status\n"
+                             "Or choose another exit:\n"
+                             "  meshctl setup outbound NAME"),
         },
         {
                 .code = "exit_fails",
                 .detail = "at_limit",
-                .text = N_(
-                        "Your exit {member} reports that you have used up its daily limit. Mail that no exit "
-                        "takes waits at your server until tomorrow. To raise the limit, {ask}meshctl setup "
-                        "exit NUMBER"),
-        },
-        {
-                .code = "exit_fails",
-                .text = N_(
-                        "Your exit {member} takes none of your mail. Mail that no exit takes waits at your "
-                        "server, and bounces after some days."),
-                .quote = N_("The probe ended with:"),
-                .remedy = N_("{ask}meshctl setup exit; meshctl status\nOr choose your exits anew, and type: "
-                             "meshctl setup outbound NAME"),
+                .text = N_("Your exit {member} reports that you have reached its daily limit. Unless another "
+                           "exit accepts it, outbound mail waits on your mail server until tomorrow. "
+                           "{member} can raise the limit with:\n"
+                           "  {remote}meshctl setup exit NUMBER"),
         },
         {
                 .code = "exit_needs_attention",
                 .detail = "stuck",
-                .text = N_("Your exit {member} reports that your mail has been stuck there for more than an "
-                           "hour. "
-                           "Recipients: {count}. After five days it bounces."),
-                .quote = N_("The last attempt ended with:"),
+                .text = N_("Your exit {member} reports that your mail has been stuck for over an hour. This "
+                           "affects {recipients}."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("The exit retries for five days, then bounces the mail."),
         },
         {
                 .code = "exit_needs_attention",
-                .text = N_("Your exit {member} reports that its PTR record or its HELO name is wrong. Many "
-                           "receivers refuse such mail."),
-                .remedy = N_("{ask}meshctl status\nThat says what to do there."),
+                .text = N_("Your exit {member} reports that its PTR record or HELO name is wrong. Many "
+                           "servers will reject its mail."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl status"),
         },
         {
                 .code = "spf_lacks_exit",
-                .text = N_("The SPF record of {domain} doesn't list {address}, from which your exit {member} "
-                           "sends. Receivers may refuse your mail, or take it for spam."),
-                .remedy = N_("make this the domain's only SPF record in DNS:\n{spf}"),
+                .text = N_("The SPF record for {domain} does not include your exit {member} ({address}). "
+                           "Your mail may be rejected or marked as spam."),
+                .remedy = N_("Publish this as the domain's only SPF record:\n"
+                             "  {spf}"),
         },
         {
                 .code = "spf_lists_former_exit",
                 .text = N_("The SPF record for {domain} still lists {address}, which is no longer one of "
                            "your exits. Whoever has that address, now or later, can send mail in your name."),
-                .remedy = N_("remove ip4:{address} from that record.\n"
-                             "If that machine still sends your mail, list it by name (a:HOST).\n"
-                             "Then run: meshctl check"),
+                .remedy = N_("Edit the record to remove ip4:{address} from it. If that machine still sends "
+                             "your mail, list it by name (a:HOST).\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
+
+        /* This server as an exit */
         {
                 .code = "exit_port_blocked",
-                .headline = N_("YOUR FRIENDS CANNOT SEND THROUGH YOU"),
-                .text = N_("This machine cannot connect to port 25 of other mail servers. Most providers "
-                           "block that at a new server. Until it is open, you take no outbound mail: it "
-                           "goes to another exit, or waits at your friend's server."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("ask your provider to open outgoing port 25. If this machine's firewall "
-                             "blocks it, open it there.\nThen type: meshctl check"),
+                .headline = N_("your friends cannot send mail through this exit"),
+                .text = N_("This machine cannot connect to other mail servers on port 25. Most providers "
+                           "block this port on new servers."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("Until it is open, your friends' outbound mail uses another exit or waits on "
+                             "their servers."),
+                .remedy = N_("Ask your provider to unblock outgoing port 25, and make sure that your "
+                             "firewall allows it.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "exit_name_wrong",
-                .text = N_("Your address {address} has no PTR record. Many receivers refuse mail from such "
-                           "an address. Your friends' mail is sent all the same."),
-                .remedy = N_("choose a name that has the A record {address}, and have your provider put "
-                             "it into the PTR record (\"reverse DNS\") of that address.\nThen type, with "
-                             "that name: meshctl config set helo_name NAME; meshctl check"),
+                .text = N_("Your address {address} has no PTR record."),
+                .impact = N_("Your friends' mail is still being sent, but many servers will reject it."),
+                .remedy = N_("Choose a host name that resolves to {address} and ask your provider to set it "
+                             "as the PTR record (reverse DNS). Then use it as your HELO name:\n"
+                             "  meshctl config set helo_name NAME\n"
+                             "  meshctl check"),
         },
         {
                 .code = "exit_name_wrong",
                 .detail = "ptr_elsewhere",
-                .text = N_("The PTR record of your address {address} has the name {host}, but that name "
-                           "does not have this address. Many receivers refuse such mail. Your friends' "
-                           "mail is sent all the same."),
+                .text = N_("The PTR record for {address} is {host}, which does not resolve back to that "
+                           "address."),
+                .impact = N_("Your friends' mail is still being sent, but many servers will reject it."),
         },
         {
                 .code = "exit_name_wrong",
                 .detail = "helo_elsewhere",
-                .text = N_("The name with which your relay greets (HELO) does not have your address "
-                           "{address}. Some receivers refuse such mail. Your friends' mail is sent all the "
-                           "same. The name in your PTR record would do: {host}"),
+                .text = N_("Your relay's HELO name does not resolve to {address}. You could use the name "
+                           "from your PTR record, {host}."),
+                .impact = N_("Your friends' mail is still being sent, but some servers will reject it."),
         },
+
+        /* The local relay and mail server */
         {
                 .code = "relay_mta_down",
                 .failure = "port-shared",
-                .headline = N_("ANOTHER PROGRAM SHARES PORT 25"),
-                .text = N_("Another program listens at port 25, beside the relay. It refuses any mail for "
-                           "your friends that it gets."),
-                .remedy = "meshctl setup relay",
+                .headline = N_("another program is sharing port 25"),
+                .text = N_("Another program is listening on port 25 alongside the relay. It rejects any mail "
+                           "that it receives for your friends."),
+                .remedy = "  meshctl setup relay",
         },
         {
                 .code = "relay_mta_down",
                 .failure = "port-diverted",
-                .headline = N_("PORT 25 LEADS TO ANOTHER SERVER"),
-                .text = N_("A NAT rule on this machine leads port 25 to another server, not to the relay. "
-                           "That server refuses your friends' mail."),
-                .remedy = N_("change port 25 to 26 in that rule. For a container, that is -p 26:25.\nTo see "
-                             "the rule, type: (nft list ruleset; iptables-save) | grep -w 25\nThen type: "
-                             "meshctl check"),
+                .headline = N_("port 25 is redirected to another server"),
+                .text = N_("A NAT rule on this machine redirects port 25 from the relay to another server, "
+                           "which rejects your friends' mail."),
+                .remedy = N_("Find the rule:\n"
+                             "  (nft list ruleset; iptables-save) | grep -w 25\n"
+                             "Change port 25 to 26 in that rule. For a container, use -p 26:25.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "own_server_unsafe",
                 .detail = "mail_loop",
-                .text = N_("Your Postfix has lost its setting best_mx_transport. So it bounces its mail for "
-                           "your friends as a loop, whenever their MX leads to your relay."),
+                .text = N_("The best_mx_transport setting is missing from your Postfix. Mail to a friend "
+                           "bounces as a loop whenever their MX record points to your relay."),
         },
         {
                 .code = "own_server_unsafe",
-                .text = N_(
-                        "Your mail server and the relay talk at a port above 1023. Any user of this machine "
-                        "can take such a port, and read your mail. They should use ports 26 and 27."),
-                .remedy = N_("meshctl setup relay    prints the change for your server"),
+                .text = N_("Your mail server and the relay communicate on a port above 1023. Any local user "
+                           "could take over that port and read your mail. Use ports 26 and 27 instead."),
+                .remedy = N_("To see what to change in your mail server, run:\n"
+                             "  meshctl setup relay"),
         },
         {
                 .code = "relay_mta_down",
-                .headline = N_("YOUR RELAY DOESN'T ANSWER"),
-                .text = N_("Your relay doesn't answer at port 25. Senders try another relay, or try again "
-                           "later."),
+                .headline = N_("your relay is not responding"),
+                .text = N_("Your relay is not responding on port 25."),
                 .quote = N_("The error was:"),
+                .impact = N_("Senders will use another relay or retry later."),
                 .remedy = own_relay_remedy,
         },
         {
                 .code = "relay_mta_down",
                 .detail = "defers",
-                .headline = N_("YOUR RELAY DEFERS ALL MAIL"),
-                .text = N_("Your relay answers, but accepts no mail at present. Senders try another relay, "
-                           "or try again later."),
-                .quote = N_("Its reply was:"),
+                .headline = N_("your relay is deferring all mail"),
+                .text = N_("Your relay is running but is not accepting mail."),
+                .quote = N_("It replied:"),
+                .impact = N_("Senders will use another relay or retry later."),
         },
         {
                 .code = "pending",
                 .detail = "relay_mta",
-                .text = N_("The test of your relay did not run. So meshd doesn't know whether it answers."),
-                .quote = N_("The last attempt ended with:"),
+                .text = N_("meshd could not test whether your relay is responding."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "domain_unclaimed",
-                .text = N_("Mail for {domain} is deferred. Its MX leads to this machine, but it is not one "
-                           "of your domains. Claim it if your server has its mailboxes, or is its backup MX. "
-                           "Otherwise ask its owner to delete that MX record."),
-                .remedy = "meshctl domain add {domain}",
+                .text = N_("Mail for {domain} is being deferred. Its MX record points to this machine, but "
+                           "it is not one of your domains. Unless your server hosts its mailboxes or is its "
+                           "backup MX, ask the domain's owner to delete that record."),
+                .remedy = N_("To accept mail for the domain, run:\n"
+                             "  meshctl domain add {domain}"),
         },
         {
                 .code = "domain_unclaimed",
@@ -299,440 +336,499 @@ const struct message_template warning_templates[] = {
                 .text = N_("The relay cannot load your TLS certificate. A file is missing, or the key does "
                            "not match. The relay is using the last working certificate, or a self-signed one "
                            "if there was none."),
-                .remedy =
-                        N_("renew the certificate. To see its files, run: meshctl config get certificate\nIf "
-                           "they have moved, run: meshctl config set certificate KEY_FILE CHAIN_FILE\nIf you "
-                           "no longer have one, run: meshctl config set certificate none"),
+                .remedy = N_("Renew the certificate. To see which files are configured, run:\n"
+                             "  meshctl config get certificate\n"
+                             "If they have moved, run:\n"
+                             "  meshctl config set certificate KEY_FILE CHAIN_FILE\n"
+                             "If you no longer have a certificate, run:\n"
+                             "  meshctl config set certificate none"),
         },
         {
                 .code = "certificate_unusable",
                 .detail = "expiring",
-                .text = N_("Your TLS certificate is about to expire, or has expired. Senders that verify it "
-                           "cannot deliver to this relay after it expires."),
+                .text = N_("Your TLS certificate has expired or is about to. Senders that verify it cannot "
+                           "deliver to this relay after it expires."),
         },
         {
                 .code = "renewal_overdue",
-                .text = N_("The relay's certificate could not be renewed. It is not valid, or expires within "
-                           "14 days. Senders that follow a friend's MTA-STS policy need it."),
-                .remedy = "meshctl setup certificate",
+                .text = N_("The relay's certificate could not be renewed. It is invalid or expires within 14 "
+                           "days. Senders that enforce a friend's MTA-STS policy require a valid one."),
+                .remedy = "  meshctl setup certificate",
         },
         {
                 .code = "observe_mode",
-                .text = N_("meshd only observes. It writes nothing."),
-                .remedy = "meshctl config set observe no",
+                .text = N_("meshd is in observe mode and is not making any changes."),
+                .remedy = N_("To resume normal operation, run:\n"
+                             "  meshctl config set observe no"),
         },
         {
                 .code = "draining",
-                .text = N_("This relay is draining: it asks your friends to leave it out of DNS. It accepts "
-                           "the mail that still comes."),
-                .remedy = N_("meshctl drain off    if senders are to use it again\nIf it is leaving, this "
-                             "says what is left to do: meshctl leave"),
+                .text = N_("This relay is draining. It has asked to be withdrawn from DNS, but still accepts "
+                           "any mail that arrives."),
+                .remedy = N_("To put it back in service, run:\n"
+                             "  meshctl drain off\n"
+                             "If you are retiring it, see the remaining steps:\n"
+                             "  meshctl leave"),
         },
         {
                 .code = "leaving",
-                .headline = N_("THIS SERVER IS LEAVING THE MESH"),
+                .headline = N_("this server is leaving the mesh"),
                 .text = N_(
                         "This server no longer accepts mail for friends. It still delivers any queued mail."),
-                .remedy = N_("meshctl leave    lists the remaining steps"),
+                .remedy = N_("To see the remaining steps, run:\n"
+                             "  meshctl leave"),
         },
         {
                 .code = "queue_listing_failed",
-                .text = N_("meshd can't list the queue of your relay. So it can't enforce queue quotas, and "
-                           "the relay may defer all mail for a home that is away."),
+                .text = N_("meshd cannot list your relay's queue, so it cannot enforce queue quotas."),
                 .quote = N_("The error was:"),
+                .impact = N_("If a friend's server is down, the relay may defer their mail instead of "
+                             "queuing it."),
                 .remedy = own_relay_remedy,
         },
         {
                 .code = "state_not_writable",
-                .text = N_("The relay's lookup tables can't be written."),
+                .text = N_("meshd cannot write the relay's lookup tables."),
                 .quote = N_("The error was:"),
-                .remedy = N_("chown -hR meshd /var/lib/meshd/*\nIf that doesn't help, and this server has a "
-                             "relay, type: meshctl setup relay"),
+                .remedy = N_("Restore the ownership of its files:\n"
+                             "  chown -hR meshd /var/lib/meshd/*\n"
+                             "If that doesn't help and this server is a relay, run:\n"
+                             "  meshctl setup relay"),
         },
         {
                 .code = "state_not_writable",
                 .detail = "roster",
-                .text = N_("The list of your relays can't be written. So the ingress refuses a new relay, "
-                           "which queues your mail."),
+                .text = N_("meshd cannot write the list of your relays."),
                 .quote = N_("The error was:"),
+                .impact = N_("The ingress will not accept connections from new relays, so they will queue "
+                             "your mail."),
         },
         {
                 .code = "zone_update_failed",
-                .text = N_("meshd can't update the zone {pool}, which stays as it was. Please report this as "
-                           "a bug."),
+                .text = N_("meshd cannot update the zone {pool} and is keeping the previous version. Please "
+                           "report this as a bug."),
                 .quote = N_("The error was:"),
         },
         {
                 .code = "public_address_changed",
-                .text = N_("The public address of this server has changed from {public_address} to "
-                           "{address}. Until your DNS says so, others may refuse what you send."),
-                .remedy = N_("1. In your DNS, write {address} wherever {public_address} stands, such as in A "
-                             "and SPF records.\n2. Ask your provider for the same reverse name (PTR) as "
-                             "before.\n3. If you run tinc by hand, all your friends and you type: sed -i "
-                             "'s/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n4. Tell meshd the "
-                             "new address. Only you type: sed -i 's/\\b{public_address}\\b/{address}/' "
-                             "/etc/meshd/*/meshd.conf\n5. Send your friends the new line from meshctl key, "
-                             "to paste into meshctl friend add.\n{if auto_address}If it changes often, type: "
-                             "meshctl config set public_address auto"),
+                .text = N_("This server's public address changed from {public_address} to {address}. Mail "
+                           "that you send may be rejected until you update DNS."),
+                .remedy =
+                        N_("1. Replace {public_address} with {address} in DNS, including A and SPF records.\n"
+                           "2. Ask your provider to set the same reverse DNS name (PTR) as before.\n"
+                           "3. If you manage tinc yourself, you and all your friends need to run:\n"
+                           "  sed -i 's/\\b{public_address}\\b/{address}/' /etc/tinc/*/hosts/*\n"
+                           "4. Update meshd.conf, on this server only:\n"
+                           "  sed -i 's/\\b{public_address}\\b/{address}/' /etc/meshd/*/meshd.conf\n"
+                           "5. Send your friends your new key line to paste into \"{remote}meshctl friend "
+                           "add\":\n"
+                           "  meshctl key\n"
+                           "{if auto_address}If the address changes often, run:\n"
+                           "{if auto_address}  meshctl config set public_address auto"),
         },
         {
                 .code = "public_address_unknown",
                 .text = N_(
-                        "meshd can't find this server's public IPv4 address. Behind NAT, \"auto\" needs the "
-                        "VPN of meshctl init, and a link over IPv4 with a publisher or with two friends."),
-                .remedy = N_("give your router a name in dynamic DNS. Then type: meshctl config set "
-                             "public_address NAME"),
+                        "meshd cannot determine this server's public IPv4 address. Behind NAT, \"auto\" "
+                        "requires the managed VPN and an IPv4 connection to a publisher or to two friends."),
+                .remedy = N_("Set up a dynamic DNS name for your router, then run:\n"
+                             "  meshctl config set public_address NAME"),
         },
         {
                 .code = "public_host_unresolved",
-                .text = N_("{host} should lead to this server's public address, but the lookup fails. meshd "
-                           "keeps the last address that it knew."),
+                .text = N_("Cannot resolve {host}, this server's public name. meshd is using the last known "
+                           "address."),
                 .quote = N_("The error was:"),
-                .remedy = N_("let your router or your client for dynamic DNS update {host}"),
+                .remedy = N_("Check that your router or dynamic DNS client is updating {host}."),
         },
         {
                 .code = "pending",
                 .detail = "port25",
-                .text = N_("The publishers are testing whether the Internet reaches this server. This takes "
-                           "some minutes."),
+                .text = N_("The publishers are testing whether this server is reachable from the Internet. "
+                           "This takes a few minutes."),
         },
         {
                 .code = "port25_unreachable",
                 .text = N_("Your relay is not reachable from the Internet at {public_address}, port 25."),
-                .remedy = N_("is that your public address? Then let port 25 through at your firewall and "
-                             "your router, and ask whether your provider blocks it.\nIf it is not, type: "
-                             "meshctl config set public_address ADDRESS"),
+                .remedy = N_("Open port 25 in your firewall and router, and ask your provider whether they "
+                             "block it.\n"
+                             "If that is not your public address, run:\n"
+                             "  meshctl config set public_address ADDRESS"),
         },
         {
                 .code = "open_relay",
-                .headline = N_("YOUR MAIL SERVER IS AN OPEN RELAY"),
-                .text = N_(
-                        "Your mail server is an open relay: at {address}, port {home_port}, it accepts mail "
-                        "from strangers for any domain. In a container that happens when it trusts its "
-                        "gateway. Behind a port proxy, such as docker-proxy, every client has that "
-                        "address."),
-                .remedy = N_("publish the port for IPv4 only: write 0.0.0.0:{home_port}:25 in place of "
-                             "{home_port}:25, and start the container anew.\n"
-                             "In mailcow.conf, that is 0.0.0.0:{home_port} as SMTP_PORT.\n"
-                             "If you have done so, restart Docker, which restores its firewall rules: "
-                             "systemctl restart docker\n"
-                             "With a rootless container, write 127.0.0.1:{home_port}:25. Without a "
-                             "container, limit the networks that your server trusts.\n"
-                             "Then type: meshctl check"),
+                .headline = N_("your mail server is an open relay"),
+                .text = N_("Your mail server is an open relay: at {address}, port {home_port}, it accepts "
+                           "mail from anyone to any domain. This happens when a container trusts its "
+                           "gateway, because a port proxy such as docker-proxy makes every client appear to "
+                           "come from there."),
+                .remedy = N_("Publish the port on IPv4 only: use 0.0.0.0:{home_port}:25 instead of "
+                             "{home_port}:25 and recreate the container. For mailcow, set SMTP_PORT to "
+                             "0.0.0.0:{home_port} in mailcow.conf.\n"
+                             "If you have already done that, restart Docker to restore its firewall rules:\n"
+                             "  systemctl restart docker\n"
+                             "For a rootless container, use 127.0.0.1:{home_port}:25. Without a container, "
+                             "restrict the networks that your mail server trusts.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
         {
                 .code = "client_hidden_remote",
-                .text = N_("Your mail server is on another machine. It sees this machine's address, not the "
-                           "sender's. So honest mail may fail SPF there, and blocklists don't work. If it "
-                           "trusts this machine, forged mail passes."),
-                .remedy = N_("give that server a port with the PROXY protocol, for this machine only.\nThen "
-                             "type: meshctl config set home HOST PORT proxy"),
+                .text = N_("Your mail server is on another machine and sees this machine's IP address "
+                           "instead of the sender's. Legitimate mail may fail SPF, and blocklists don't "
+                           "work. If it trusts this machine, it will accept forged mail."),
+                .remedy = N_("On the mail server, enable the PROXY protocol on a port that only this machine "
+                             "can reach. Then run this here:\n"
+                             "  meshctl config set home HOST PORT proxy"),
         },
 
-        /* Warnings about the DNS of own domains */
+        /* DNS for local domains */
         {
                 .code = "dns_self_hosted_only",
-                .text = N_("This machine is the only name server of {domain}. While it is down, senders "
-                           "can't find your MX, so your relays can't queue your mail."),
-                .remedy = N_("let a friend's name server be a secondary for the zone {domain}. Then add it "
-                             "to the name servers at your registrar.\nThen type: meshctl check"),
+                .text = N_("This machine is the only name server for {domain}. If it goes down, senders "
+                           "cannot find your relays, so your mail will not be queued there."),
+                .remedy = N_("Ask a friend to host a secondary name server for {domain}, and add it at your "
+                             "registrar.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
         },
 
-        /* Warnings about the pool's name servers */
+        /* The pool's name servers */
         {
                 .code = "own_ns_not_set_up",
                 .text = N_("{pool} has no NS record for your name server yet."),
-                .remedy = "meshctl setup publisher",
-        },
-        {
-                .code = "own_ns_frozen",
-                .text = N_("You no longer publish {pool}, but senders still ask your name server {host}. Its "
-                           "copy of the zone is getting old."),
-                .remedy = N_("ask a friend who runs a relay to type: meshctl setup publisher\nYours is the only "
-                             "name server that answers. Keep it and its NS record until another does."),
-                .removal = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
-                              "NS {host}."),
-        },
-        {
-                .code = "publisher_reaches_nobody",
-                .headline = N_("THIS PUBLISHER REACHES NO RELAY"),
-                .text = N_(
-                        "This server reaches no other relay on port 25, although {member} says that its "
-                        "relay is up. So your copy of the zone may lack working relays, or keep dead ones."),
-                .quote = N_("The test of {member} ended with:"),
-                .remedy = N_("allow outgoing connections to port 25 here.\nIf they are allowed, ask {member} "
-                             "to type: meshctl doctor"),
+                .remedy = "  meshctl setup publisher",
         },
         {
                 .code = "own_ns_not_set_up",
                 .detail = "no_transfer",
-                .text = N_("Your name server doesn't transfer the zone {pool} from meshd."),
+                .text = N_("Your name server is not transferring the zone {pool} from meshd."),
+        },
+        {
+                .code = "own_ns_frozen",
+                .text = N_("You no longer publish {pool}, but senders still query your name server {host}. "
+                           "Its copy of the zone is going stale."),
+                .remedy = N_("Ask a friend with a relay to run:\n"
+                             "  {remote}meshctl setup publisher\n"
+                             "Yours is the only working name server. Keep it and its NS record until there "
+                             "is another."),
+                .removal = N_("Ask the owner of {parent} to delete this DNS record:\n"
+                              "  {pool}. NS {host}."),
+        },
+        {
+                .code = "publisher_reaches_nobody",
+                .headline = N_("this publisher cannot reach any relay"),
+                .text = N_("This server cannot reach any other relay on port 25, although {member} reports "
+                           "that its relay is up."),
+                .quote = N_("The test failed with:"),
+                .impact = N_("Your copy of the zone may omit working relays or list dead ones."),
+                .remedy = N_("Allow outgoing connections to port 25 on this machine.\n"
+                             "If they are already allowed, ask {member} to run:\n"
+                             "  {remote}meshctl doctor"),
         },
         {
                 .code = "single_name_server",
-                .text = N_("{pool}, the zone of your community, has only one name server. If it stops, "
-                           "everybody's mail is deferred, and bounces after some days."),
-                .remedy = N_("ask {member} to type: meshctl setup publisher"),
-                .unknown_member = N_("a friend who runs a relay"),
+                .text = N_("Your pool {pool} has only one name server. If it goes down, everyone's mail is "
+                           "deferred and bounces after a few days."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl setup publisher"),
+                .unknown_member = N_("a friend with a relay"),
         },
         {
                 .code = "no_second_publisher",
-                .text = N_("{pool} has only one name server, and no other relay could run a second. If it "
-                           "stops, mail is deferred, and bounces after some days."),
+                .text = N_("{pool} has only one name server, and no other relay can run a second one. If it "
+                           "goes down, mail is deferred and bounces after a few days."),
         },
         {
                 .code = "own_ns_down",
-                .text = N_("Your name server doesn't answer."),
+                .text = N_("Your name server is not responding."),
                 .quote = N_("The error was:"),
-                .remedy = N_("meshctl setup publisher\nIf that doesn't help, let port 53 through at your firewall "
-                             "and your router, for UDP and TCP."),
+                .remedy = N_("Set up your name server again:\n"
+                             "  meshctl setup publisher\n"
+                             "If that doesn't help, open port 53 (UDP and TCP) in your firewall and router."),
         },
         {
                 .code = "ns_stale",
                 .text = N_(
-                        "The name server {host} has an old copy of {pool}. This began {since} or earlier."),
-                .remedy = N_("ask who runs {host} to let it transfer the zone from the name server of "
-                             "{member} again"),
+                        "The name server {host} has a stale copy of {pool}. This was first noticed {since}."),
+                .remedy = N_(
+                        "Ask the operator of {host} to restore zone transfers from {member}'s name server."),
                 .unknown_member = N_("its publisher"),
         },
         {
                 .code = "dnssec_ready",
-                .text = N_("Every name server serves a signed copy of {pool}. With DS records in {parent}, "
-                           "senders can verify the relays (DANE)."),
-                .remedy = "meshctl dnssec",
+                .text = N_("{pool} is ready for DNSSEC. Once {parent} has the DS records, senders can verify "
+                           "the relays with DANE."),
+                .remedy = N_("For instructions, run:\n"
+                             "  meshctl dnssec"),
         },
         {
                 .code = "ds_not_validated",
-                .text = N_(
-                        "This server can't validate the DS records of {pool}. So it keeps the keys that "
-                        "it has: it learns no new publisher's, and drops no stolen one. If its clock is "
-                        "more than a week off, or the parent zone has not answered since meshd started, it "
-                        "signs no new zone."),
+                .text = N_("This server cannot validate the DS records for {pool}."),
                 .quote = N_("The error was:"),
-                .remedy = N_("check the clock, and the resolver in /etc/resolv.conf. For the root's key, "
-                             "type: apt install --reinstall dns-root-data"),
+                .impact = N_("Until it can, it will neither add a new publisher's key nor drop a stolen one. "
+                             "It also stops signing zone updates if its clock is off by more than a week, or "
+                             "if the parent zone has not responded since meshd started."),
+                .remedy = N_("Check the clock and the resolver in /etc/resolv.conf. To restore the root "
+                             "trust anchor, run:\n"
+                             "  apt install --reinstall dns-root-data"),
         },
         {
                 .code = "ns_faulty",
-                .text = N_("Resolvers that validate reject answers of the name server {host}: {detail}. Some "
-                           "don't try another server."),
-                .remedy = "{ask}meshctl doctor",
+                .text = N_("Validating resolvers reject answers from the name server {host}: {detail}. Some "
+                           "of them don't try another server."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl doctor"),
+                .removal = N_("Ask the owner of {parent} to delete this DNS record:\n"
+                              "  {pool}. NS {host}."),
+                .own_remedy = N_("{if keep}To find the cause, run:\n"
+                                 "{if keep}  meshctl doctor\n"
+                                 "{if removable}Ask the owner of {parent} to delete this DNS record:\n"
+                                 "{if removable}  {pool}. NS {host}."),
                 .unknown_member = N_("its operator"),
-                .removal = N_("ask the friend who has the domain {parent} to delete this DNS record: {pool}. "
-                              "NS {host}."),
         },
         {
                 .code = "ns_faulty",
                 .detail = "down",
-                .text = N_("The name server {host} doesn't answer."),
+                .text = N_("The name server {host} is not responding."),
                 .quote = N_("The error was:"),
         },
         {
                 .code = "ns_faulty",
                 .detail = "abandoned",
-                .text = N_("The name server {host} doesn't answer any more. It was run by {member}."),
+                .text = N_("The name server {host}, formerly run by {member}, no longer responds."),
         },
         {
                 .code = "ns_faulty",
                 .detail = "publisher_silent",
-                .text = N_("The name server {host} answers, but meshd of {member} is silent. So its copy of "
-                           "{pool} gets old. Mail can be deferred, or bounce."),
+                .text = N_("The name server {host} is up, but {member}'s meshd is not responding. Its copy "
+                           "of {pool} is going stale, so mail may be deferred or bounce."),
         },
         {
                 .code = "ns_faulty",
                 .detail = "expiring",
-                .text = N_("The name server {host} has an old copy of {pool}. Days until its signatures "
-                           "expire: {count}."),
+                .text = N_("The name server {host} has a stale copy of {pool}. Its signatures expire in "
+                           "{days}."),
         },
         {
                 .code = "mx_without_tlsa",
-                .text = N_("{host}, an MX of {domain}, has no TLSA record that senders can validate. An "
-                           "attacker on the path can pose as that host, so DANE doesn't protect the domain."),
-                .remedy = N_("if that host is in the pool, type: meshctl dnssec\nIf not, publish a TLSA "
-                             "record at _25._tcp.{host} in a signed zone"),
+                .text = N_("{host}, an MX host for {domain}, has no TLSA record that senders can validate. "
+                           "An attacker could impersonate that host, so DANE does not protect the domain."),
+                .remedy = N_("If that host is in the pool, run:\n"
+                             "  meshctl dnssec\n"
+                             "If not, publish a TLSA record at _25._tcp.{host} in a signed zone."),
         },
         {
                 .code = "no_path_to_publishers",
-                .headline = N_("YOU HAVE NO WAY TO THE PUBLISHERS"),
-                .text = N_(
-                        "None of your friends leads to a publisher of {pool}. Changes to your relays don't "
-                        "reach DNS. Your name in the pool ends 14 days after the last way was lost, and "
-                        "mail to it then bounces."),
-                .remedy = N_("exchange keys with a publisher, or with a friend of one. Each of you types: "
-                             "meshctl friend add"),
+                .headline = N_("you are cut off from the publishers"),
+                .text = N_("None of your friends connects you to a publisher of {pool}, so changes to your "
+                           "relays are not reaching DNS. Your MX name expires 14 days after contact was "
+                           "lost, and mail sent to it will then bounce."),
+                .remedy = N_(
+                        "Exchange key lines with a publisher or a publisher's friend. You both need to run:\n"
+                        "  meshctl friend add"),
         },
         {
                 .code = "single_path_to_publishers",
-                .text = N_("You reach the publishers only through {member}. While that server is down, "
-                           "changes to your relays don't reach DNS."),
-                .remedy = N_("make a second friend, best a publisher. meshctl members lists them. With its "
-                             "name, type: meshctl friend add NAME"),
+                .text = N_("{member} is your only link to the publishers. If that server goes down, changes "
+                           "to your relays will not reach DNS."),
+                .remedy = N_("Pick a second friend from the member list, ideally a publisher:\n"
+                             "  meshctl members\n"
+                             "  meshctl friend add NAME"),
         },
 
-        /* Warnings about friends and their mail */
+        /* Friends and their mail */
         {
                 .code = "friend_left",
-                .text = N_("{member} has left the community, and no longer relays for you. You don't have to "
-                           "change your MX."),
+                .text = N_("{member} has left the community and no longer relays for you. You don't need to "
+                           "change your MX record."),
                 .remedy =
-                        N_("meshctl block {handle}    after an hour, if meshctl queue shows no mail for you "
-                           "at {member}"),
+                        N_("Wait an hour, then check whether any of your mail is still queued at {member}:\n"
+                           "  meshctl queue\n"
+                           "Once there is none, run:\n"
+                           "  meshctl block {handle}"),
         },
         {
                 .code = "friend_removed_us",
-                .text = N_(
-                        "{member} no longer has you as a friend. You carry no new mail for each other. Mail "
-                        "that is queued is still delivered, unless {member} blocks you."),
-                .remedy = N_("if that is a mistake, give {member} the line that meshctl key prints\n"
-                             "Otherwise type: meshctl friend remove {handle}"),
+                .text = N_("{member} has removed you as a friend, so you no longer relay new mail for each "
+                           "other. Queued mail is still delivered unless {member} blocks you."),
+                .remedy = N_("If this was a mistake, send {member} your key line:\n"
+                             "  meshctl key\n"
+                             "Otherwise, run:\n"
+                             "  meshctl friend remove {handle}"),
         },
         {
                 .code = "former_friend_away",
-                .text = N_("{member} is no longer your friend, and its server accepts no mail from here. "
-                           "Messages queued for {domain}: {count}. They are delivered if it is back within "
-                           "16 days of its removal. Otherwise they expire and bounce."),
-                .quote = N_("The last attempt to deliver to {member} ended with:"),
-                .remedy = N_(
-                        "ask {member} whether that server comes back. If so, wait\n"
-                        "If not, they can follow the MX, where they fail SPF and may be refused. For that, "
-                        "type: meshctl queue forward {handle}"),
+                .text = N_("This relay cannot deliver to your former friend {member}. It still has "
+                           "{messages} queued for {domain}."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_(
+                        "The mail will bounce unless that server comes back within 16 days of its removal."),
+                .remedy = N_("Ask {member} whether the server is coming back. If so, just wait.\n"
+                             "If not, you can forward the mail to the domain's current MX host, where it "
+                             "will fail SPF and may be rejected:\n"
+                             "  meshctl queue forward {handle}"),
         },
         {
                 .code = "friend_behind_nat",
-                .text = N_("You and {member} are not connected, because both servers are behind NAT: neither "
-                           "has a public IPv4 address that the other could reach. Your other friends are not "
-                           "affected."),
-                .remedy = N_("1. One of you forwards port 655 (TCP and UDP) from the router to the "
-                             "server.\n2. That one types: meshctl config set public_address auto\n3. No "
-                             "common friend who is a publisher, nor two others? Then use a name in dynamic "
-                             "DNS in place of auto, and give the other the new line of: meshctl key"),
+                .text = N_(
+                        "You cannot connect to {member} because both servers are behind NAT. Neither has a "
+                        "public IPv4 address that the other can reach. Your other friends are not affected."),
+                .remedy = N_("One of you needs to forward port 655 (TCP and UDP) from the router to the "
+                             "server, then run this there:\n"
+                             "  {remote}meshctl config set public_address auto\n"
+                             "If you have neither a publisher nor two other friends in common, use a dynamic "
+                             "DNS name instead of \"auto\" and send the other person the new key line:\n"
+                             "  meshctl key"),
         },
         {
                 .code = "friend_address_changed",
-                .text = N_("{member} announces the VPN address {address}. Your friends file has another one, "
-                           "and its mail still goes there. Ask {member} whether the change is intended."),
-                .remedy = N_("meshctl friend add {handle}    to use the new address"),
+                .text = N_("{member} is announcing a new VPN address, {address}. Their mail still goes to "
+                           "the address in your friends file."),
+                .remedy = N_("Confirm the change with {member}, then run:\n"
+                             "  meshctl friend add {handle}"),
         },
         {
                 .code = "relay_withdrawn",
-                .text = N_("{member} is out of DNS, because test messages through it fail: {detail}. It "
-                           "returns by itself when one arrives."),
-                .quote = N_("The last one through {member} ended with:"),
-                .remedy = N_("ask {member} to type: meshctl status"),
-                .removal = N_("ask {member} to run: meshctl status\nIf that relay is gone for good, run: "
-                              "meshctl friend deny {handle}"),
+                .text = N_("Your relay {member} was withdrawn from DNS. Test messages through it are "
+                           "failing: {detail}."),
+                .quote = N_("The last result from {member}:"),
+                .impact = N_("It will be restored automatically once a test message arrives."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl status"),
+                .removal = N_("Ask {member} to run:\n"
+                              "  {remote}meshctl status\n"
+                              "If that relay is gone for good, run:\n"
+                              "  meshctl friend deny {handle}"),
                 .own_remedy = own_relay_remedy,
         },
         {
                 .code = "relay_withdrawn",
                 .detail = "mta_down",
-                .text = N_("{member} is out of DNS, because it reports a fault at its port 25. It returns by "
-                           "itself when that is mended."),
+                .text = N_("Your relay {member} was withdrawn from DNS. It reports a problem on port 25 and "
+                           "will be restored automatically once that is fixed."),
         },
         {
                 .code = "relay_withdrawn",
                 .detail = "absent",
-                .text = N_("{member} has been unreachable for more than two days and is out of DNS. It will "
-                           "relay for you again when it reconnects."),
+                .text = N_("{member} has been unreachable for more than two days and was withdrawn from DNS. "
+                           "It will relay for you again when it reconnects."),
         },
         {
                 .code = "messages_on_hold",
-                .text = N_("{member} reports that messages for {domain} are on hold there."),
-                .remedy = "{ask}meshctl queue release {domain}",
+                .text = N_("{member} reports that messages for {domain} are on hold in its queue."),
+                .remedy = N_("Ask {member} to run:\n"
+                             "  {remote}meshctl queue release {domain}"),
+                .own_remedy = N_("To release them, run:\n"
+                                 "  meshctl queue release {domain}"),
         },
         {
                 .code = "queued_mail_lost",
-                .text = N_("{member} reports that the queue of its relay was deleted {since}. Your mail in "
-                           "it is lost, and its senders are not told. Your messages at the last count before "
-                           "that: {count}."),
-                .remedy = N_("for two days, the log there says who wrote to you. Ask {member} to type: "
-                             "meshctl service log relay"),
+                .text = N_(
+                        "{member} reports that its relay queue was deleted {since}. At the last count, it "
+                        "held {messages} for you. That mail is lost, and the senders will not be notified."),
+                .remedy = N_("The relay's log shows who wrote to you, but is kept for only two days. Ask "
+                             "{member} to run:\n"
+                             "  {remote}meshctl service log relay"),
         },
         {
                 .code = "queue_deleted",
-                .text = N_("The queue of your relay was deleted {since}. The mail in it is lost, and its "
-                           "senders are not told. Messages at the last count before that: {count}."),
-                .remedy = N_("meshctl service log relay    shows for two days who wrote to whom\nTell your "
-                             "friends who wrote to them, so that they can ask for that mail again."),
+                .text = N_("Your relay's queue was deleted {since}. At the last count, it held {messages}. "
+                           "That mail is lost, and the senders will not be notified."),
+                .remedy = N_("Find the senders and recipients in the log, which is kept for only two days:\n"
+                             "  meshctl service log relay\n"
+                             "Tell your friends who wrote to them, so that they can ask for the mail to be "
+                             "resent."),
         },
         {
                 .code = "mail_expiring",
-                .text = N_("Mail for {member} is about to expire. The oldest message in this relay's queue "
-                           "will bounce after {expired}. Queued messages: {count}."),
+                .text = N_("Mail for {member} is about to expire. This relay has {messages} queued, and the "
+                           "oldest will bounce after {expired}."),
                 .caveat = N_("The queue lifetime is already at its maximum."),
-                .remedy = N_("{if no_detail}meshctl config set queue_lifetime 100    keeps queued mail for "
-                             "100 days\n"
-                             "Contact {member}, who can save copies of the mail by running: meshctl rescue "
-                             "FILE Maildir"),
-                .own_remedy = N_("{if no_detail}meshctl config set queue_lifetime 100    keeps queued mail "
-                                 "for 100 days\n"
-                                 "meshctl rescue Maildir    saves copies of the mail"),
+                .remedy = N_("{if no_detail}To keep queued mail for 100 days, run:\n"
+                             "{if no_detail}  meshctl config set queue_lifetime 100\n"
+                             "Contact {member}, who can save copies of the mail by running:\n"
+                             "  {remote}meshctl rescue FILE Maildir"),
+                .own_remedy = N_("{if no_detail}To keep queued mail for 100 days, run:\n"
+                                 "{if no_detail}  meshctl config set queue_lifetime 100\n"
+                                 "To save copies of the mail, run:\n"
+                                 "  meshctl rescue Maildir"),
         },
         {
                 .code = "mail_expired",
-                .text = N_(
-                        "{member} reports that mail for you expired in its queue. Expired messages: {count}, "
-                        "most recently on {expired}. The senders may not have received a bounce."),
-                .remedy = N_("if you were expecting mail, ask the senders to resend it\n"
-                             "Before another long outage: {ask}meshctl config set queue_lifetime 100"),
+                .text = N_("{member} reports that mail for you expired in its queue: {messages}, most "
+                           "recently on {expired}. The senders may not have received a bounce."),
+                .remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
+                             "To keep mail longer in future outages, ask {member} to run:\n"
+                             "  {remote}meshctl config set queue_lifetime 100"),
+                .own_remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
+                                 "To keep queued mail for 100 days, run:\n"
+                                 "  meshctl config set queue_lifetime 100"),
         },
         {
                 .code = "friend_mail_expired",
-                .text = N_("Mail for {member} expired in this relay's queue. Expired messages: {count}, most "
-                           "recently on {expired}. The senders may not have received a bounce."),
-                .remedy = N_("tell {member}, whose server reports this only once it reconnects, and only "
-                             "with version 2.0 or later"),
+                .text = N_("Mail for {member} expired in this relay's queue: {messages}, most recently on "
+                           "{expired}. The senders may not have received a bounce."),
+                .remedy = N_("Let {member} know. Their server will not report this until it reconnects, and "
+                             "only if it runs version 2.0 or later."),
         },
         {
                 .code = "absence_notice_failed",
-                .text = N_("This relay cannot deliver mail to {member}, and cannot send a notice to that "
-                           "friend's alert address either. It retries every hour."),
-                .quote = N_("The last attempt ended with:"),
-                .remedy = N_("contact {member} some other way. This warning ends when the notice or the mail "
-                             "is delivered"),
+                .text = N_("This relay cannot deliver mail to {member} or send an outage notice to their "
+                           "alert address. It retries every hour."),
+                .quote = N_("The last attempt failed with:"),
+                .remedy = N_("Contact {member} some other way. This warning clears when the notice or the "
+                             "mail is delivered."),
         },
         {
                 .code = "friend_not_connected",
                 .text = N_("{member} is not connected. It may be down, or it may have an old address for "
                            "this server."),
-                .remedy = N_("check that this server's public address is still {public_address}.\nIf it has "
-                             "moved, paste its new key line into meshctl friend add at {member}. To print "
-                             "that line, run: meshctl key"),
+                .remedy = N_("Check that this server's public address is still {public_address}.\n"
+                             "If it has changed, print your new key line:\n"
+                             "  meshctl key\n"
+                             "Ask {member} to run this and paste the line:\n"
+                             "  {remote}meshctl friend add"),
         },
         {
                 .code = "friend_home_down",
-                .text = N_("The server of {member} accepts no mail from this relay. This began {since} or "
-                           "earlier."),
-                .quote = N_("The last attempt to deliver to {member} ended with:"),
+                .text = N_("{member}'s server is not accepting mail from this relay. This was first noticed "
+                           "{since}."),
+                .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "friend_quota_used_up",
-                .text = N_("This relay queues no more mail for {member}: the queue quota of {member} is used "
-                           "up. Messages queued here for {member}: {count}."),
-                .remedy = N_("meshctl queue    shows why they are not delivered\nIf your disk has space for "
-                             "more, type: meshctl config set queue_quota MESSAGES MIB {handle}"),
+                .text = N_("{member}'s queue quota is full. This relay has {messages} queued for {member} "
+                           "and will not queue any more."),
+                .remedy = N_("To see why the mail is not being delivered, run:\n"
+                             "  meshctl queue\n"
+                             "If you have the disk space, raise the quota:\n"
+                             "  meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
         {
                 .code = "blocked_mail_on_hold",
-                .text = N_("You have blocked {member}, and accept no new mail for it. Messages for {domain} "
-                           "that arrived before: {count}. They stay on hold until you release them or they "
-                           "expire."),
-                .remedy =
-                        N_("meshctl queue release {handle}    delivers them to its server. It stays blocked"),
+                .text = N_("This relay is holding mail from before you blocked {member}: {messages} for "
+                           "{domain}. That mail stays on hold until you release it or it expires. No new "
+                           "mail is accepted."),
+                .remedy = N_("To deliver it without unblocking {member}, run:\n"
+                             "  meshctl queue release {handle}"),
         },
 
-        /* Warnings about others who want something */
+        /* Friend requests and unknown peers */
         {
                 .code = "friend_request",
-                .text = N_("A member that calls itself {member} asks to be your friend. Anybody can choose "
-                           "any name, so compare this key with the person: {key}"),
-                .remedy = N_("meshctl friend add {handle}{as}    if you know this person, and the key is "
-                             "right\nIf not, type: meshctl block {handle}"),
+                .text = N_("You have a friend request from a member using the name {member}. Anyone can "
+                           "choose any name, so confirm this key with them directly: {key}"),
+                .remedy = N_("If you know this person and the key matches, run:\n"
+                             "  meshctl friend add {handle}{as}\n"
+                             "If not, run:\n"
+                             "  meshctl block {handle}"),
         },
         {
                 .code = "unknown_peer",
-                .text = N_("Somebody whom you don't know wants to connect, from {address}."),
-                .remedy = N_("ask for the line that meshctl key prints there. Then type: meshctl friend add"),
+                .text = N_("An unknown peer is trying to connect from {address}."),
+                .remedy = N_("If it belongs to a friend, ask for their key line and paste it into:\n"
+                             "  meshctl friend add"),
         },
 
         {.code = NULL},

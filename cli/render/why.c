@@ -2,7 +2,6 @@
  *
  * `meshctl why DOMAIN`: all stages of an own domain, or why this relay accepts or defers another's.
  */
-#include <stdint.h>
 #include <string.h>
 
 #include "cli/i18n.h"
@@ -14,26 +13,26 @@
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 
-enum { STAGE_COLUMN = 11 }; /* where the text begins after the state */
+enum { STAGE_COLUMN = 12 }; /* where the text begins after the state */
 
 static const struct code_text stage_texts[] = {
         {"mta", N_("your mail server accepts this domain")},
         {"relays", N_("you have a relay")},
-        {"dns", N_("the name servers answer")},
-        {"mx", N_("the MX names your relays")},
+        {"dns", N_("the name servers respond")},
+        {"mx", N_("the MX record points to your relays")},
         {"reachability", N_("your relays are reachable from the Internet")},
-        {"home", N_("your relays reach your server")},
+        {"home", N_("your relays can reach your server")},
         {NULL, NULL},
 };
 
 static const struct code_text claim_texts[] = {
         {"accepted", N_("this relay accepts its mail")},
         {"not_served", N_("this server is not one of that member's relays")},
-        {"mx_unknown", N_("its name servers haven't answered yet")},
-        {"mx_elsewhere", N_("its MX doesn't name that member")},
-        {"mx_other_member", N_("its MX names another member")},
-        {"over_quota", N_("the queue quota of that member is used up")},
-        {"no_home", N_("that member announces no port or no TLS key for its ingress")},
+        {"mx_unknown", N_("its name servers have not responded yet")},
+        {"mx_elsewhere", N_("its MX record does not point to that member")},
+        {"mx_other_member", N_("its MX record points to another member")},
+        {"over_quota", N_("that member's queue quota is full")},
+        {"no_home", N_("that member has not announced an ingress port or TLS key")},
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
         {"too_many_domains", N_("that member has too many domains at this relay")},
         {NULL, NULL},
@@ -41,7 +40,7 @@ static const struct code_text claim_texts[] = {
 
 static const struct code_text route_texts[] = {
         {"active", N_("mail is accepted and relayed")},
-        {"over_quota", N_("the queue quota is used up, so new mail is deferred")},
+        {"over_quota", N_("the queue quota is full, so new mail is deferred")},
         {"paused", N_("the queue can't be listed, so no more mail is queued")},
         {"expired", N_("new mail is deferred; queued mail is delivered")},
         {"on_hold", N_("new mail is deferred; queued mail is on hold")},
@@ -49,20 +48,15 @@ static const struct code_text route_texts[] = {
         {NULL, NULL},
 };
 
-const char *stage_description(const char *stage)
-{
-	return code_text_get(stage_texts, stage);
-}
-
 /* Prints the state of a stage, padded to STAGE_COLUMN. An unknown state is printed as "untested". */
 static void print_state(FILE *out, const json_t *stage)
 {
 	const char *state = _("untested");
 
 	if (field_equals(stage, "state", "proven"))
-		state = _("proven");
+		state = _("OK");
 	else if (field_equals(stage, "state", "broken"))
-		state = _("broken");
+		state = _("failing");
 	fprintf(out, "%s%s" STYLE_END "%*s", state_style(field_text(stage, "state")), state,
 	        STAGE_COLUMN - text_width(state, strlen(state)), "");
 }
@@ -76,18 +70,16 @@ static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
 		const json_t *stage = json_array_get(stages, i);
 
 		print_state(out, stage);
-		fputs(stage_description(field_text(stage, "stage")), out);
+		fputs(code_text_get(stage_texts, field_text(stage, "stage")), out);
 		if (json_object_get(stage, "age_s") != NULL)
 			fprintf(out, " (%s)", ago_label(field_integer(stage, "age_s")).text);
 		fputc('\n', out);
-		if (diagnosis == NULL || !field_equals(diagnosis, "stage", field_text(stage, "stage")))
-			continue;
-		fprintf(out, "%*s", STAGE_COLUMN, "");
-		finding_print(out, view, diagnosis, STAGE_COLUMN, STAGE_COLUMN);
-		fprintf(out, "%*s", STAGE_COLUMN, "");
-		fprintf(out, _("This was first seen %s.\n"),
-		        ago_label(field_integer(diagnosis, "age_s")).text);
 	}
+	if (diagnosis == NULL)
+		return;
+	fputc('\n', out);
+	finding_print_item(out, view, diagnosis);
+	fprintf(out, _("  First noticed %s.\n"), ago_label(field_integer(diagnosis, "age_s")).text);
 }
 
 /* Says what the operator would give up with the MX that senders prefer to the relays. */
@@ -95,38 +87,38 @@ static void print_old_mx(FILE *out, const json_t *own)
 {
 	if (!field_equals(own, "state", "proven") || field_text(own, "preferred_mx")[0] == '\0')
 		return;
+	fputc('\n', out);
 	print_wrapped_with(out, 0,
-	        _("Senders try %s first. You can keep that MX. Without it, all mail is spread over your "
-	          "relays, and this changes:"),
+	        _("Senders try %s first, and you can keep it that way. If you delete that MX record, all "
+	          "mail will go through your relays, with these effects:"),
 	        field_text(own, "preferred_mx"));
 	fputs("  - ", out);
 	print_wrapped(out, 4,
-	        _("Senders no longer see its CA certificate. Those that remember one, such as chasquid, "
-	          "defer your mail and then bounce it."));
+	        _("Senders will no longer see its CA-signed certificate. Those that remember seeing one, "
+	          "such as chasquid, will defer and eventually bounce your mail."));
 	fputs("  - ", out);
-	print_wrapped(out, 4, _("Relays offer no REQUIRETLS. Mail that demands it bounces."));
+	print_wrapped(out, 4, _("Relays do not support REQUIRETLS, so mail that requires it will bounce."));
 	fputs("  - ", out);
 	print_wrapped_with(out, 4,
-	        _("Senders still come there until the TTL is over: %s. Keep its address and port 25 for that "
-	          "long."),
+	        _("Senders will use the old host until the TTL (%s) expires. Keep its address and port 25 "
+	          "working until then."),
 	        age_text(field_integer(own, "mx_ttl_s")).text);
-	fprintf(out, "%s\n", _("Before you delete it, and again afterwards, type: meshctl doctor"));
+	fprintf(out, "%s\n", _("Before and after deleting the record, run:\n  meshctl doctor"));
 }
 
 static void print_claim(FILE *out, const char *domain, const json_t *claim)
 {
 	char remedy[1024];
 
-	fprintf(out, _("%s claims %s: %s\n"), member_label(field_object(claim, "member")).text, domain,
+	fprintf(out, _("%s added %s: %s\n"), member_label(field_object(claim, "member")).text, domain,
 	        code_text_get(claim_texts, field_text(claim, "status")));
 	if (!field_equals(claim, "status", "on_hold"))
 		return;
 	snprintf(remedy, sizeof remedy,
-	        _("wait up to four hours. If you know that the domain has really moved, type: "
-	          "meshctl route add %s %s\n"
-	          "Once its mail has left, type: meshctl route remove %s"),
+	        _("Wait up to four hours or, if you are sure that the domain has moved, run:\n  meshctl "
+	          "route add %s %s\nOnce its mail has been delivered, run:\n  meshctl route remove %s"),
 	        domain, field_word(field_object(claim, "member"), "name"), domain);
-	print_remedy(out, 2, remedy);
+	print_indented(out, 2, remedy);
 }
 
 static void print_relayed_domain(FILE *out, const json_t *view)
@@ -138,10 +130,10 @@ static void print_relayed_domain(FILE *out, const json_t *view)
 	for (size_t i = 0; i < json_array_size(claims); i++)
 		print_claim(out, field_word(view, "domain"), json_array_get(claims, i));
 	if (mx != NULL)
-		fprintf(out, _("Its MX, according to its name servers: %lld %s\n"),
-		        field_integer(mx, "preference"), field_text(mx, "host"));
+		fprintf(out, _("MX record: %lld %s\n"), field_integer(mx, "preference"),
+		        field_text(mx, "host"));
 	if (mx_error != NULL) {
-		fprintf(out, "%s\n", _("The last lookup of its MX failed:"));
+		fprintf(out, "%s\n", _("The last MX lookup failed:"));
 		print_quotation(out, 2, reason_label(mx_error).text);
 	}
 }
@@ -156,9 +148,10 @@ void render_why(FILE *out, const json_t *view)
 	else
 		print_relayed_domain(out, view);
 	if (route_state[0] != '\0')
-		fprintf(out, _("At this relay: %s\n"), code_text_get(route_texts, route_state));
+		fprintf(out, _("On this relay: %s\n"), code_text_get(route_texts, route_state));
 	print_relay_lines(out, view);
-	print_listing_lines(out, view, SIZE_MAX);
+	print_queue_lifetimes(out, view);
+	print_listing_lines(out, view);
 	print_old_mx(out, own);
 }
 

@@ -5,6 +5,7 @@
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
+#include "cli/render/headline.h"
 #include "cli/render/outage.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
@@ -87,8 +88,10 @@ static void write_finding(FILE *out, const json_t *status, const json_t *finding
 	        field_flag(finding, "needs_action") ? TONE_BAD : TONE_UNSURE, text.text, text.quote);
 	if (text.quote[0] != '\0')
 		html_quotation(out, reason_label(finding).text);
+	if (text.impact[0] != '\0')
+		html(out, "<p>%s</p>", text.impact);
 	if (text.remedy[0] != '\0')
-		html(out, "<pre>%s%s</pre>", _("To do: "), text.remedy);
+		html(out, "<pre>%s</pre>", text.remedy);
 	html(out, "</div>\n");
 	finding_text_free(&text);
 }
@@ -204,6 +207,7 @@ void page_write_unavailable(FILE *out, const char *reason)
 	html(out, "<section><p>%s</p>",
 	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
 	html_quotation(out, reason);
-	html(out, "<pre>%smeshctl service restart meshd; meshctl doctor</pre></section>\n", _("To do: "));
+	html(out, "<pre>%s\n  meshctl service restart meshd\n  meshctl doctor</pre></section>\n",
+	        _("To fix this, run:"));
 	write_footer(out);
 }

@@ -161,7 +161,7 @@ static void write_records(FILE *out, const json_t *status, const json_t *domain)
 	if (field_equals(diagnosis, "stage", "mx") && field_flag(diagnosis, "needs_action")) {
 		struct finding_text text = finding_text_new(status, diagnosis);
 
-		html(out, "<p>%s</p><pre>%s%s</pre>", text.text, _("To do: "), text.remedy);
+		html(out, "<p>%s %s</p><pre>%s</pre>", text.text, text.impact, text.remedy);
 		finding_text_free(&text);
 	} else if (strcmp(tone, TONE_BAD) == 0) {
 		html(out, "<p>%s</p>", _("You change the MX in DNS last. This screen will say how."));

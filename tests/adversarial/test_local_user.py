@@ -9,6 +9,7 @@ import pytest
 
 from tests.support.community import RELAY
 from tests.support.machine import Machine
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -121,7 +122,7 @@ def test_a_user_at_the_port_for_outbound_mail_does_not_close_port_25(rosa):
 def test_the_name_of_a_users_process_gets_into_no_command(rosa):
     rosa.sh(f"systemctl stop meshd@{NET}")
     with user_runs(rosa, LISTEN, "10655") as pid:
-        assert re.findall(r"type: kill (.*)", rosa.sh("meshctl doctor", check=False)) == [pid]
+        assert re.findall(r"  kill (.*)", rosa.sh("meshctl doctor", check=False)) == [pid]
 
 
 def test_the_name_of_a_users_file_runs_no_command(rosa):
@@ -132,5 +133,5 @@ def test_the_name_of_a_users_file_runs_no_command(rosa):
         for each in json.loads(rosa.sh("meshctl --json --explain doctor", check=False))
         if each["code"] == "wrong_permissions"
     ]
-    rosa.sh(f"cd /tmp; {fact['remedy']}")
+    rosa.sh(f"cd /tmp; {fix_commands(fact['remedy'])[0]}")
     rosa.sh(f"test ! -e /tmp/owned && test -O '{ETC}/x;>owned'")

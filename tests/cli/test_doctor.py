@@ -36,7 +36,7 @@ def codes(result):
 
 def test_a_silent_check_has_passed(server, doctor):
     assert doctor("needs=sh; run_check() { :; }") == (OK, [])
-    assert "Nothing is wrong" in server.ok("doctor")
+    assert "found no problems" in server.ok("doctor")
 
 
 @pytest.mark.parametrize(
@@ -53,7 +53,7 @@ def test_a_silent_check_has_passed(server, doctor):
 def test_a_check_without_an_answer_is_reported(server, doctor, code, text):
     status, (finding,) = doctor(code)
     assert (status, finding["code"]) == (WARNING, NOT_RUN) and text in finding["text"]
-    assert "Nothing is wrong" not in server.fails("doctor", status=WARNING)
+    assert "found no problems" not in server.fails("doctor", status=WARNING)
 
 
 def test_what_has_failed_comes_before_what_has_not_run(doctor):
@@ -87,7 +87,7 @@ def spf_check(addresses="public4=203.0.113.21 public6=''", old_mx=False, **resul
 def test_an_spf_record_that_relies_on_mx_needs_our_unlisted_addresses(doctor):
     senders = [{"address": "203.0.113.21", "is_listed": True}, {"address": "2001:db8::21"}]
     _, (finding,) = doctor(spf_check(uses_mx=True, senders=senders), "60-spf")
-    assert finding["remedy"].endswith("after v=spf1: ip6:2001:db8::21")
+    assert finding["remedy"].endswith("after v=spf1:\n  ip6:2001:db8::21")
 
 
 @pytest.mark.parametrize(

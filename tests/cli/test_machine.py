@@ -107,8 +107,8 @@ def test_check_reports_each_test_as_it_ends(server, daemon):
     daemon.answer_to("check", {"state": "untested", "pending_tests": ["dns", "relays"]})
     daemon.answer_to("status", *({"state": "relaying", "pending_tests": tests} for tests in (["dns"], [])))
     lines = server.ok("check").splitlines()
-    assert lines[0].startswith("Testing now.")
-    assert lines[1:3] == ["  tested: your relays", "  tested: the name servers and the MX hosts"]
+    assert lines[0].startswith("Running tests.")
+    assert lines[1:3] == ["  tested: your relays", "  tested: name servers and MX hosts"]
 
 
 def test_dnssec_waits_for_fresh_lookups(server, daemon):

@@ -46,13 +46,13 @@ def catalogue_texts():
 def untranslated_texts():
     """A remedy that is nothing but a command is in no catalogue."""
     for path in (SOURCE / "cli").rglob("*.c"):
-        yield from re.findall(r'(?<!_\()"(meshctl [a-z][a-z -]*)"[,;]', sandbox.read(path))
+        yield from re.findall(r'(?<!_\()" *(meshctl [a-z][a-z -]*)"[,;]', sandbox.read(path))
 
 
 def screens():
     """Only remedies: other lines are wrapped, and errors repeat what was typed."""
     for path in (SOURCE / "tests/cli/screens").glob("*.e[ns].txt"):
-        yield from re.findall(r"(?:To do|Por hacer): .*\n(?: {7}.*\n)*", sandbox.read(path))
+        yield from re.findall(r"(?<=:\n)(?: +(?:meshctl|systemctl) .*\n)+", sandbox.read(path))
 
 
 def documents():
@@ -123,7 +123,7 @@ def refusals(server, key_line_of):
 
 
 def test_each_command_in_a_message_is_accepted(refusals):
-    texts = [re.sub(r"\{(if \w+|ask|remote)\}", "", text) for text in catalogue_texts()]
+    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in catalogue_texts()]
     texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
     assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens()])) == {}
 

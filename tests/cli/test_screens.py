@@ -195,7 +195,7 @@ def test_an_alert_begins_with_its_finding_and_has_no_text_of_another_party(rende
         status = status_with({**finding, **foreign})
         subject = "luz.example" if "stage" in finding else finding["code"]
         alert = render(f"alert firing {subject}", status)
-        assert "EVIL" not in alert and not re.match("MAIL ARRIVES|THIS SERVER NEEDS YOU", alert), alert
+        assert "EVIL" not in alert and re.match("(WARNING|CRITICAL): (?!mail is arriving)", alert), alert
         if "stage" in finding:
             assert "EVIL" not in render("alert resolved other.example", status)
 
@@ -209,7 +209,7 @@ def test_an_alert_has_the_whole_remedy_of_status(render):
     }
     alert = render("alert firing " + " ".join({each["code"] for each in warnings}), answer)
     for finding in json.loads(render("--json --explain status", answer))["warnings"]:
-        assert all(line in alert for line in finding["remedy"].splitlines()), finding
+        assert " ".join(finding["remedy"].split()) in " ".join(alert.split()), finding
 
 
 def test_no_remedy_for_our_own_relay_says_to_ask_ourselves(render):
@@ -217,7 +217,7 @@ def test_no_remedy_for_our_own_relay_says_to_ask_ourselves(render):
     us = {"name": "luz", "handle": "luz", "is_self": True}
     warnings = [{**each, "member": us} for each in load("findings") if re.match(codes, each["code"])]
     screen = render("status", {**load("status"), "warnings": warnings})
-    assert "service restart relay" in screen and "ask luz" not in screen
+    assert "service restart relay" in screen and "ask luz" not in screen.lower()
 
 
 def test_a_remedy_deletes_something_only_on_proof_of_harm(render):
@@ -230,7 +230,7 @@ def test_a_remedy_deletes_something_only_on_proof_of_harm(render):
         return {
             each["code"]
             for each in findings
-            if re.search(r"delete|remove|deny|meshctl block", each["remedy"])
+            if re.search(r"delete|remove|deny|meshctl block", each["remedy"], re.I)
         }
 
     is_the_proof = {"disk_full", "mx_host_harmful", "friend_left", "friend_removed_us"}
@@ -249,13 +249,14 @@ def test_every_failure_is_put_into_words(render):
 
 
 @pytest.mark.parametrize(
-    "command", ["status", "why luz.example", "members", "route", "queue", "metrics", "alert resolved x"]
+    "command",
+    ["status", "why", "why luz.example", "members", "route", "queue", "metrics", "alert resolved x"],
 )
 @pytest.mark.parametrize(
     "result", [None, [1, None], {"domains": [1], "warnings": [[]], "own": {"stages": [1]}}]
 )
 def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(render, command, result):
-    assert "MAIL ARRIVES" not in render(command, result)
+    assert "OK:" not in render(command, result)
 
 
 def set_facts(server, *facts):
@@ -288,7 +289,7 @@ def test_meshd_cannot_make_up_a_fact(server, render):
 def test_a_remedy_sends_to_the_doctor_only_for_what_only_the_doctor_reads(render):
     answer = {**load("status"), "warnings": load("findings")}
     findings = json.loads(render("--json --explain status", answer))["warnings"]
-    codes = {each["code"] for each in findings if each["remedy"].startswith("meshctl doctor")}
+    codes = {each["code"] for each in findings if re.match(r"To .*\n  meshctl doctor", each["remedy"])}
     assert codes == {"mx_sts_policy", "mx_sts_uncovered"}
 
 
@@ -323,7 +324,7 @@ def test_a_remedy_has_only_commands_that_work_here(render, language, code, words
 
 def test_the_ttl_of_an_old_mx_is_named(render):
     domains = [{"domain": "other.example", "mx_ttl_s": 60}, {"domain": "luz.example", "mx_ttl_s": 7 * 86400}]
-    assert "TTL: 7 d" in remedy_of(render, "mx_host_untested", domains=domains)
+    assert "TTL: 7d" in remedy_of(render, "mx_host_untested", domains=domains)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -61,7 +61,7 @@ def test_all_sources_are_joined_by_time(trace):
 def test_a_refusal_in_the_senders_session_is_shown(server, trace):
     assert trace("pepe@luz.example") == ["refused", "queued"]
     screen = server.ok("trace", "pepe@luz.example")
-    assert "Refused: it came through ana." in screen and "  > 554 5.7.1 Listed" in screen
+    assert "Rejected: relayed by ana." in screen and "  > 554 5.7.1 Listed" in screen
 
 
 def test_since_takes_an_age_or_a_time(trace):

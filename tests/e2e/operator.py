@@ -5,23 +5,23 @@ Findings are identified by their code, or by CODE/DETAIL. "doctor:" in front mea
 `meshctl doctor`, or that it is a fact which `status` shows as the cause of another finding.
 The remedy itself is read as a person would read it:
 
-    COMMAND    COMMENT            as the first line: a command to type here
-    ... type: COMMAND             the same
-    ask NAME to type: COMMAND     a command for NAME's machine
-    DOMAIN. MX ...                a record for the registrar
-    If ...                        this and all later lines are for when the earlier ones have not helped
-    does ...?                     the same, if the test has acted by hand
+      COMMAND                     an indented command, to be run here unless the line above says otherwise
+      DOMAIN. MX ...              a record for the registrar
+    Ask NAME to ...               the commands below are for NAME's machine
+    If ...                        this and all later steps apply only if there was nothing to do so far
 
 A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
 supplies by Operator.by_hand(). No remedy is applied twice: then it has not worked.
 """
 
 import dataclasses
+import itertools
 import json
 import re
 import time
 
 from tests.support.community import SECONDS, agreed, finding_names
+from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
@@ -49,10 +49,13 @@ _AFTEREFFECTS = {"relay_fails", "publisher_reaches_nobody"}
 _ADDRESSEES = {
     "ask a friend": ["rosa"],
     "ask your friends": ["ana", "rosa"],
-    "ask the friends who publish": ["ana"],
-    "on a server that publishes": ["ana"],
+    "ask each publisher": ["ana"],
+    "on a publisher": ["ana"],
     "on the other machine": ["twin"],
 }
+
+# Indented lines that cannot be run as printed: records, settings, and commands with placeholders.
+_NOT_RUNNABLE = re.compile(r"^(\S+\. [A-Z]+ |[A-Z]|\w+:)|NAME|ADDRESS|HOST|PORT|MESSAGES|FILE|\bID\b")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -70,7 +73,8 @@ class Finding:
 
     @property
     def command(self):
-        return self.extract(r"[Tt]ype: (.*)")
+        """The command line of the last step."""
+        return fix_commands(self.remedy)[-1]
 
 
 def is_tolerated(finding):
@@ -208,11 +212,11 @@ class Operator:
         if finding.code in self._actions:
             self._actions[finding.code](finding)
             has_acted = True
-        for number, line in enumerate(finding.remedy.splitlines()):
-            if has_acted and line.startswith(("If ", "does ")):
+        for prose, lines in steps_in(finding.remedy):
+            if has_acted and prose.startswith("If "):
                 break
-            command = self._command_in(line, is_first=number == 0 and not has_acted)
-            for addressee in self._addressees(name, line) if command else ():
+            commands = [line for line in lines if not _NOT_RUNNABLE.search(line)]
+            for addressee, command in itertools.product(self._addressees(name, prose), commands):
                 has_acted |= addressee not in self.gone and self._type(name, addressee, command)
         if has_acted:
             self._check_count, self._next_check = 0, time.monotonic() + SETTLING_SECONDS
@@ -221,30 +225,22 @@ class Operator:
             self._next_remedy = time.monotonic() + DOCTOR_PAUSE_SECONDS
 
     def _set_records(self, remedy):
-        records = re.findall(r"^(\S+)\. MX (.*)$", remedy, re.M)
+        records = re.findall(r"^  (\S+)\. MX (.*)$", remedy, re.M)
         for domain in {domain for domain, _ in records}:
             self._community.set_mx(domain, *(value for owner, value in records if owner == domain))
         return bool(records)
 
-    @staticmethod
-    def _command_in(line, is_first):
-        """Returns the line's command, unless it has none, or only the test knows what to fill in."""
-        if typed := re.search(r"(?:[Tt]ype|publishes it): (.*)", line):
-            command = typed[1]
-        else:
-            command = line.partition("    ")[0] if is_first else ""
-        needs_a_stranger = line.startswith("ask for the line")
-        return "" if needs_a_stranger or re.search("NAME|ADDRESS|HOST|PORT|MESSAGES", command) else command
-
     def _addressees(self, name, line):
         """Returns the members who are to type the line's command."""
-        if "your friends and you" in line:
+        if "ask for their key line" in line:
+            return []  # only the test knows who the unknown peer is
+        if "you and all your friends" in line:
             return list(self._community.members)
         for phrase, names in _ADDRESSEES.items():
-            if phrase in line:
+            if phrase in line.lower():
                 return names
-        asked = re.search(r"[Aa]sk (?:who runs )?(\w+)\S* to type", line)
-        if asked and "who runs" in asked[0] and asked[1] not in self._community.members:
+        asked = re.search(r"[Aa]sk (?:the operator of )?(\w+)\S* to (?:run|follow)", line)
+        if asked and "the operator of" in asked[0] and asked[1] not in self._community.members:
             return []  # a name server that no member runs
         return [asked[1] if asked else name]
 
@@ -263,7 +259,8 @@ class Operator:
         if command == "meshctl status":
             return self._follow_first(addressee, self._friends_problems(addressee))
         if command.startswith("meshctl why"):
-            remedies = re.findall(r"^  To do: (.*)$", community[addressee].sh(command, check=False), re.M)
+            output = community[addressee].sh(command, check=False)
+            remedies = re.findall(r"^  (Wait up to .*\n    .*)", output, re.M)
             return self._follow_first(addressee, [Finding("why", remedy) for remedy in remedies])
         output = community[addressee].sh(command, check=not command.startswith(("grep", "sed")))
         records = re.findall(r"^  (\S+\. (?:NS|A|AAAA) \S+)$", output, re.M)

@@ -128,5 +128,5 @@ def finding(c, name, code):
 
 def follow_doctor(c, name):
     """Types what the doctor says first, and agrees if it asks."""
-    remedy = re.search(r"^  To do: (.*)$", c[name].sh("meshctl doctor", check=False), re.M)[1]
+    remedy = re.search(r"^    (meshctl .*)$", c[name].sh("meshctl doctor", check=False), re.M)[1]
     c[name].run("sh", "-c", remedy, input="y\n")

@@ -21,6 +21,7 @@ from tests.e2e.operator import doctor_findings
 from tests.e2e.rescue import Rescue
 from tests.support import dnssec, smtp
 from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
@@ -96,8 +97,8 @@ def luz_changes_her_mx(community):
     only MX."""
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}.")
     community.type("luz", "meshctl check")
-    community.wait_for_status("luz", "MAIL ARRIVES")
-    community.wait_for_status("luz", f"only while mail.{LUZ} ")
+    community.wait_for_status("luz", "mail is arriving")
+    community.wait_for_status("luz", f"only the backup MX for {LUZ}")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.mail.deliver(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.type("luz", "meshctl status")
@@ -114,7 +115,7 @@ def eva_joins_without_a_public_address(community):
     for domain in (EVA, SHOP):
         community.set_mx(domain, f"10 {community.mx('eva')}.")
     community.type("eva", "meshctl check")
-    community.wait_for_status("eva", "MAIL ARRIVES")
+    community.wait_for_status("eva", "mail is arriving")
     community.mail.deliver(*[f"marta@{EVA}", f"pepe@{SHOP}"] * 4)
     community.type("eva", "meshctl status")
     wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
@@ -212,7 +213,7 @@ def luz_sees_where_her_mail_waits(community):
     """The power comes back, but luz's Postfix fails to start. She checks where her mail is."""
     luz = community["luz"]
     luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
-    wait_until_luz_reads(community, "waiting", "firing", "{0} messages wait at {1}.")
+    wait_until_luz_reads(community, "waiting", "firing", "{0} messages are waiting at {1}.")
     wait_until("/health says that mail is down", lambda: page(luz, "health") == "critical\n503", SECONDS)
     wait_until("luz knows why", lambda: "mta_down" in str(community.status("luz")["domains"]), SECONDS)
     community.type("luz", "meshctl status")
@@ -240,7 +241,7 @@ def luz_is_back(community):
     community.type("luz", "systemctl start postfix")
     luz.sh("meshctl check", check=False)
     community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
-    wait_until_luz_reads(community, "kept", "resolved", "{1} kept {0} messages for you.")
+    wait_until_luz_reads(community, "kept", "resolved", "{1} delivered {0} queued messages,")
     assert "stopped" in luz.sh("meshctl log"), "the log lost its entries from before the outage"
     wait_until("ana and rosa report empty queues", lambda: holders(community) <= {"paz"}, SECONDS)
     community.type("luz", "meshctl status")
@@ -342,7 +343,7 @@ def paz_restores_her_backup(community):
     def doctor_finds_nothing():
         """Ignores the valid findings about rosa. Those without a command to run clear up on their own."""
         if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
-            remedy = findings[0].remedy.partition("\n")[0]
+            remedy = next(iter(fix_commands(findings[0].remedy)), "")
             if remedy.startswith(("chmod", "chown", "meshctl service", "meshctl setup")):
                 community.type("paz", remedy)
             raise AssertionError(findings)

@@ -154,7 +154,7 @@ def test_no_ds_is_printed_while_a_name_server_is_down(c):
     c["rosa"].sh("systemctl stop knot")
     output = c["ana"].sh("meshctl dnssec")
     c["rosa"].sh("systemctl start knot")
-    assert "it doesn't answer" in output and not dnssec.printed_ds(output)
+    assert "it is not responding" in output and not dnssec.printed_ds(output)
 
 
 @pytest.mark.remedy("dnssec_ready")
@@ -163,7 +163,7 @@ def test_the_printed_ds_records_turn_dnssec_on(c):
     c.wait_for_finding("ana", "dnssec_ready")
     dnssec.turn_on(c, *PUBLISHERS)
     dnssec.wait_for_step(c, "luz", "none")
-    assert re.search(r"signatures last (29|30) more days", c["luz"].sh("meshctl status", check=False))
+    assert re.search(r"valid for (29|30) more days", c["luz"].sh("meshctl why", check=False))
 
 
 @pytest.mark.parametrize("relay", RELAYS)

@@ -139,7 +139,7 @@ def test_it_takes_no_mail_while_port_25_is_blocked(community):
     assert re.match("450 .*port 25 is blocked", submit(community, EXTERNAL_SENDER, "blocked"))
     assert re.match("450 .*port 25 is blocked", probe(community))
     assert not community.queue("ana")
-    assert EXTERNAL in community.wait_for_status("ana", "open outgoing port 25")
+    assert EXTERNAL in community.wait_for_status("ana", "unblock outgoing port 25")
     community["ana"].sh("nft delete table ip shut")
     status = community.check("ana")
     assert status["exit"]["port"] == "open" and "exit_port_blocked" not in codes(status)
@@ -200,14 +200,15 @@ def test_mail_waits_rather_than_leave_over_ipv6_and_both_ends_show_it(community)
     community.external.run("nft", REFUSE)
     community.set_zone("far.example", f"@ MX 10 mail\nmail A 203.0.113.5\nmail AAAA {EXTERNAL6}")
     send(community, "x@far.example", "stuck")
-    community.wait_for_output("ana", "meshctl check", "Stuck on its way out from luz: 1 message")
+    community.wait_for_output("ana", "meshctl check", "(1 message stuck)")
+    community.wait_for_details("ana", "luz has 1 message stuck here")
     status = community.status("ana")
     for line in ("status", "queue list", "trace x@far.example"):
         schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
     assert status["exit"]["port"] == "open" and status["queued_messages"] == 0
     assert "connect to mail.far.example[203.0.113.5]" in status["exit"]["senders"][0]["reason"]
-    assert f"Queued here on its way out, from {LUZ}" in community.type("ana", "meshctl queue")
-    assert f"ana has yet to send out, from {LUZ}" in community.type("luz", "meshctl queue")
+    assert f"Outbound mail queued here from {LUZ}" in community.type("ana", "meshctl queue")
+    assert f"Outbound mail queued at ana from {LUZ}" in community.type("luz", "meshctl queue")
     for name in ("ana", "luz"):
         assert "queued at the exit ana" in community.type(name, "meshctl trace x@far.example")
 
@@ -252,7 +253,7 @@ def test_an_exit_carries_bounces_once_its_operator_agrees(community):
     community.setup_relay("rosa")
     wait_for_probe(community, "rosa")
     assert re.match("450 .*not agreed", submit(community, EXTERNAL_SENDER, "null", sender="", at="rosa"))
-    community.wait_for_status("rosa", "To agree to that, type: meshctl setup exit")
+    community.wait_for_details("rosa", "bounces too, run: meshctl setup exit")
     assert "20 recipients" in community.type("rosa", "meshctl setup exit")
     send(community, EXTERNAL_SENDER, "null", sender="", at="rosa")
     wait_for_message(community.external, "null")

@@ -13,6 +13,7 @@ from tests.e2e.remedies.test_reports import Clock
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import INGRESS, SECONDS, Community
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK
 
@@ -121,7 +122,7 @@ class Scenario:
         remedy = community.wait_for_finding("ana", "friend_removed_us")["remedy"]
         wait_until_ana_defers(community)
         wait_until_delivered(community, 5)
-        community.type("ana", re.search(r"type: (.*)", remedy)[1])
+        community.type("ana", fix_commands(remedy)[-1])
         assert "friend_removed_us" not in [each["code"] for each in community.findings("ana")]
 
     @pytest.mark.remedy("former_friend_away")
@@ -131,7 +132,7 @@ class Scenario:
         send_through(community, "ana")
         community.type("ana", "meshctl friend remove luz")
         remedy = community.wait_for_finding("ana", "former_friend_away")["remedy"]
-        forward = re.search(r"type: (.*)", remedy)[1]
+        forward = fix_commands(remedy)[-1]
         assert "would loop back" in community["ana"].sh(f"! {forward}")
         set_mx(community, "luz")
         output = community.wait_for_output("ana", forward, "Done.")

@@ -173,7 +173,7 @@ def test_a_relay_does_not_leave_while_its_address_is_set(community):
 
 def test_the_move_to_a_pool_loses_no_mail(community):
     sent = community.mail.send(f"marta@{LUZ}", "marta@ana.example")
-    community.wait_for_status("luz", "meshctl config set pool NAME")
+    community.wait_for_details("luz", "meshctl config set pool NAME")
     for name in NAMES:
         community.type(name, f"meshctl config set pool {POOL}")
     community.wait_for_status("luz", f"{POOL} is not ready yet")

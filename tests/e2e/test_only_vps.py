@@ -60,7 +60,7 @@ def skip_days(community, clock, days):
 def test_status_shows_the_age_of_the_last_outside_message(community, clock):
     community["vps"].sh("iptables -A INPUT -i wan -p tcp --dport 25 -j REJECT")
     skip_days(community, clock, 2)
-    community.wait_for_status("luz", "The oldest test was 2 d")
+    community.wait_for_status("luz", "checked 2d ago")
 
 
 def test_an_alert_is_sent_when_that_evidence_expires(community, clock):
@@ -69,7 +69,7 @@ def test_an_alert_is_sent_when_that_evidence_expires(community, clock):
 
     skip_days(community, clock, 2)
     community.wait_for_finding("luz", "relay_unreached")
-    community.wait_for_status("luz", "mail from outside did, 4 d")
+    community.wait_for_status("luz", "received outside mail 4d")
     community.type("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     clock.skip(11)
     (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)

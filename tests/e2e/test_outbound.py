@@ -16,6 +16,7 @@ from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound import SETUP
 from tests.support import dnssec, schema
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
+from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, hoster_name
 
@@ -150,10 +151,11 @@ def test_the_screens_show_outbound_mail(community, luz):
     wait_until("it is proven", lambda: community.check("luz")["outbound"]["state"] == "proven", SECONDS, 2)
     schema.check("status", luz.sh("meshctl --json status"))
     schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
-    screen = luz.sh("meshctl status")
-    assert "Last 7 days: 1 message, 0 bounced" in screen and "PTR and HELO name are right" in screen
+    assert "OK, via vps" in luz.sh("meshctl status")
+    screen = luz.sh("meshctl why")
+    assert "Last 7 days: 1 message, 0 bounced" in screen and "HELO name are correct" in screen
     assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
-    community.wait_for_status("luz", "You have used 1 of your 200 recipients")  # and the probes none
+    community.wait_for_details("luz", "You have used 1 of 200 recipients")  # and the probes none
     assert luz.sh("meshctl setup outbound --dry-run") == "No changes are needed.\n"
 
 
@@ -162,7 +164,7 @@ def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
     send_by_postfix(community, luz, "stuck")
     wait_until("the exit has tried", lambda: "delay_reason" in community.queue("vps"), SECONDS, interval=1)
     community["vps"].sh("meshctl check")
-    assert "Try again later" in community.wait_for_status("luz", "Your mail is stuck there. Recipients: 1")
+    assert "Try again later" in community.wait_for_details("luz", "Mail to 1 recipient has been stuck")
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
     community["vps"].sh(f"postqueue -c /etc/meshd-relay/{NET} -f")
     wait_for_message(community, "stuck")
@@ -170,8 +172,8 @@ def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
 
 def test_a_mistyped_address_is_reported_without_a_warning(community, luz):
     luz.run("sendmail", "-f", MARTA, "nadie@outside.example", input=message("mistyped"))
-    screen = community.wait_for_status("luz", "3 messages, 1 bounced")
-    assert "550 5.1.1" in screen and "kept" not in screen
+    screen = community.wait_for_details("luz", "3 messages, 1 bounced")
+    assert "550 5.1.1" in screen and "queued message" not in screen
     assert "outbound_bounces" not in findings(community)
     assert "Bounced: the exit vps" in luz.sh("meshctl trace nadie@outside.example")
 
@@ -181,14 +183,14 @@ def test_a_receiver_rejects_everything(community, luz):
     community.external.sh("postconf -e smtpd_data_restrictions=reject; postfix reload")
     for _ in range(3):
         send_by_postfix(community, luz, "rejected")
-    community.wait_for_status("luz", "6 messages, 4 bounced")
+    community.wait_for_details("luz", "6 messages, 4 bounced")
     # Anyone can provoke an auto-reply. It cannot bounce, so it must not pass for a successful retry.
     luz.run("sendmail", "-f", "<>", "provoked@outside.example", input=message("auto-reply"))
     community.wait_for_output("luz", "meshctl trace provoked@outside.example", "the exit vps")
     luz.sh(f"systemctl restart {INGRESS}")
     finding = check_for(community, "outbound_bounces")
     assert "554 5.7.1" in finding["reason"] and community.status("luz")["outbound"]["state"] == "broken"
-    assert luz.sh(re.search(r"run: (.*)", finding["remedy"])[1]).count("Bounced:") == 4
+    assert luz.sh(re.search(r"run:\n  (.*)", finding["remedy"])[1]).count("Bounced:") == 4
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
     send_by_postfix(community, luz, "accepted again")
     wait_for_message(community, "accepted again")
@@ -211,9 +213,9 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     luz.sh("sed -i s/mesh:/mesh:x/ /etc/postfix/smarthost; systemctl reload postfix")
     send_by_postfix(community, luz, "wrong password")
     remedy = check_for(community, "outbound_stuck")["remedy"]
-    community.wait_for_status("luz", "Failed logins: 1.")
-    outbound_setup.type_commands(luz, community.type("luz", re.search(r"printed by: (.*)", remedy)[1]))
-    community.type("luz", re.search(r"run: (.*)", remedy)[1])
+    community.wait_for_details("luz", "1 failed login,")
+    outbound_setup.type_commands(luz, community.type("luz", re.search(r"printed by:\n  (.*)", remedy)[1]))
+    community.type("luz", re.search(r"run:\n  (.*)", remedy)[1])
     wait_for_message(community, "wrong password")
 
 
@@ -253,14 +255,14 @@ def test_an_exit_that_has_ended(community, luz):
     community.type("vps", "meshctl undo exit")
     remedy = check_for(community, "exit_fails/no_offer")["remedy"]
     assert community.status("luz")["outbound"]["state"] == "broken"
-    community.type("vps", re.search(r"ask vps to type: (.*)", remedy)[1])
+    community.type("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
     check_until_gone(community, "exit_fails")
 
 
 def test_an_exit_that_does_not_answer(community):
     community["vps"].sh(f"systemctl stop {RELAY}")
     remedy = check_for(community, "exit_fails/probe")["remedy"]
-    community.type("vps", re.search(r"ask vps to type: (.*)", remedy)[1])
+    community.type("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
     check_until_gone(community, "exit_fails")
 
 
@@ -269,7 +271,7 @@ def test_an_exit_with_a_wrong_helo_name(community):
     vps = community["vps"]
     vps.sh(f"meshctl config set helo_name {community.external.host}; meshctl check")
     remedy = check_for(community, "exit_needs_attention/names")["remedy"]
-    assert "helo_name NAME" in " ".join(vps.sh(re.search(r"ask vps to type: (.*)", remedy)[1]).split())
+    assert "helo_name NAME" in " ".join(vps.sh("; ".join(dict(steps_in(remedy))["Ask vps to run:"])).split())
     vps.sh(f"meshctl config set helo_name {hoster_name(vps.public)}; meshctl check")
     check_until_gone(community, "exit_needs_attention")
 
@@ -294,7 +296,7 @@ def test_an_spf_record_that_has_lost_the_exit(community):
 @pytest.mark.remedy("outbound_incomplete")
 def test_a_name_that_is_no_friend(community, luz):
     community.type("luz", "meshctl config add exit nobody")
-    community.type("luz", check_for(community, "outbound_incomplete/no_friend")["remedy"])
+    community.type("luz", fix_commands(check_for(community, "outbound_incomplete/no_friend")["remedy"])[0])
     check_until_gone(community, "outbound_incomplete")
 
 
@@ -304,7 +306,7 @@ def test_another_program_has_the_port(community, luz):
     other = luz.start(sys.executable, "-m", "http.server", "925")
     wait_until("it listens", lambda: luz.sh("ss -Hlnt 'sport = :925'"))
     luz.sh(f"systemctl start {INGRESS}")
-    look, restart = re.findall(r": (.*)", check_for(community, "smarthost_down")["remedy"])
+    look, restart = fix_commands(check_for(community, "smarthost_down")["remedy"])
     assert f"pid={other.pid}," in luz.sh(look)
     other.kill()
     other.wait()
@@ -466,6 +468,6 @@ def test_stock_systemd_resolved_does_not_validate(community):
     vps.sh("getent passwd systemd-resolve || useradd -r -U systemd-resolve")
     vps.sh("[ -s /etc/machine-id ] || systemd-machine-id-setup; systemctl start systemd-resolved")
     vps.write("/etc/resolv.conf", "nameserver 127.0.0.53\n")
-    output = community.wait_for_output("vps", "meshctl doctor", "127.0.0.53 doesn't validate")
+    output = community.wait_for_output("vps", "meshctl doctor", "127.0.0.53 does not validate")
     vps.sh(re.search(r"mkdir .*restart systemd-resolved", output, re.S)[0])
     wait_until("it validates", lambda: "DNSSEC" not in vps.sh("meshctl doctor", check=False), SECONDS, 2)

@@ -17,6 +17,7 @@ import pytest
 
 from tests.e2e.rescue import DESK, READER, Rescue, copies
 from tests.support.community import RELAY, RELAY_CONFIG, UNITS, Community
+from tests.support.remedy import fix_commands
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
@@ -86,7 +87,7 @@ class Scenario:
         community.type("luz", f"meshctl domain add {NEWER}")
         for name in ("ana", "luz"):
             community.setup_relay(name)
-        community.wait_for_output("luz", "meshctl check", "MAIL ARRIVES")
+        community.wait_for_output("luz", "meshctl check", "mail is arriving")
         return community
 
     @pytest.fixture(scope="class")
@@ -113,7 +114,7 @@ class Scenario:
         community.rescue = rescue = Rescue(luz, re.search("meshctl rescue .*", status)[0])
         rescue.wait_for_copies(numbers)
         rescue.wait_for("Relay ana connected", "Relay luz connected", "unfiltered")
-        community.wait_for_status("luz", "BEING COPIED")
+        community.wait_for_status("luz", "a rescue copies your mail")
         assert not re.search("ingress_port|greylist", luz.sh("meshctl doctor; meshctl status"))
         assert numbers_in(copies(luz)) == numbers
 
@@ -181,7 +182,7 @@ class Scenario:
         self.assert_nothing_is_left(laptop)
         assert_all_arrive_once(community)
         assert sum(each.text.endswith(LARGE_BODY) for each in mailbox_messages(community["luz"])) == 2
-        assert not re.search("greylist|COPY OF THIS", community["luz"].sh("meshctl status"))
+        assert not re.search("greylist|copy of this", community["luz"].sh("meshctl status"))
 
 
 @pytest.mark.sandbox(seconds=150)
@@ -194,8 +195,10 @@ class TestTinc(Scenario):
         numbers = hand_to(community, "ana", f"marta@{NEWER}")
         community.type("luz", f"meshctl domain remove {NEWER}; meshctl service restart ingress")
         community.wait_for_status("luz", f"ana reports queued mail for {NEWER}")
-        community.type("luz", community.wait_for_finding("luz", "domain_unclaimed")["remedy"])
-        community.wait_for_output("luz", "meshctl check", "MAIL ARRIVES")
+        community.type(
+            "luz", fix_commands(community.wait_for_finding("luz", "domain_unclaimed")["remedy"])[0]
+        )
+        community.wait_for_output("luz", "meshctl check", "mail is arriving")
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
         community.mail.wait(numbers)
 

@@ -12,6 +12,7 @@ import socket
 import pytest
 
 from tests.support.community import UNITS, Community
+from tests.support.remedy import fix_commands
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK, pings
@@ -167,7 +168,7 @@ class Scenario:
         )
         community.type("eva", f"meshctl friend add --allow '{community.key_line('paz')}'")
         community.befriend("paz", "luz")
-        community.wait_for_output("paz", "meshctl members", "Both of you are behind NAT")
+        community.wait_for_output("paz", "meshctl members", "You are both behind NAT")
         community.wait_for_status("eva", "both servers are behind NAT")
         assert not community.member("luz", "eva")["is_behind_nat"]
 
@@ -178,7 +179,7 @@ class Scenario:
         assert "port 655" in remedy
         community.befriend("eva", "rosa")
         community["eva"].router.forward(655)
-        community.type("eva", re.search(r"types: (.*)", remedy)[1])
+        community.type("eva", fix_commands(remedy)[0])
         wait_until_connected(community, "eva", "paz")
         assert community.member("paz", "eva")["public4"] == community["eva"].public
 

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """luz, who types the README's first steps, and then literally what meshctl prints. She reads:
 
-      COMMAND                  on a line that is indented by two spaces, or as the first line of a remedy
-    ... type: COMMAND          the same
+      COMMAND                  on a line that is indented by two spaces
     NAME. A|MX VALUE           a record to enter at her DNS provider
     If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
     To roll back instead ...   nothing from here on: she wants to go on
@@ -27,7 +26,7 @@ _EXPECTED = {"mx_absent", "mx_elsewhere", "mx_addresses_wrong/missing"}
 _TOLERATED = {"single_name_server"}
 
 _PROGRAMS = "meshctl|postconf|postfix|systemctl|ufw|iptables|nft|firewall-cmd|sysctl|apt|sendmail|ip"
-_COMMAND = re.compile(rf"(?:^ *|[Tt]ype(?: again| here)?: )((?:{_PROGRAMS}) .*?)(?:    .*)?$")
+_COMMAND = re.compile(rf"^ +((?:{_PROGRAMS}) .*?)(?:    .*)?$")
 _PLACEHOLDERS = {"KEY_FILE": servers.KEY, "CHAIN_FILE": servers.CHAIN, "DOMAIN": DOMAIN}
 _MOVES_SERVER = re.compile(r"postconf|postfix|systemctl restart postfix|meshctl config set certificate /")
 
@@ -158,8 +157,11 @@ class Operator:
 
     @staticmethod
     def _commands_in(text):
+        is_for_a_friend = False
         for line in text.splitlines():
-            if "Ask ana" in line or "ask ana" in line or not (command := _COMMAND.search(line)):
+            if not line.startswith(" "):
+                is_for_a_friend = re.search("[Aa]sk (ana|a friend|each publisher)|on a publisher", line)
+            if is_for_a_friend or not (command := _COMMAND.search(line)):
                 continue
             command = re.sub("|".join(_PLACEHOLDERS), lambda word: _PLACEHOLDERS[word[0]], command[1])
             if not re.search(r"\b(NAME|ADDRESS|HOST|PORT|friend add$)\b", command):

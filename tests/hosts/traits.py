@@ -401,7 +401,7 @@ def oracle_cloud(host):
     host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
 
 
-@trait(takes="firewall", needs="postfix", cause="firewall|foreign address", finding="client_blocked")
+@trait(takes="firewall", needs="postfix", cause="firewall|external ones", finding="client_blocked")
 def only_127_on_lo(host):
     """A rule against spoofing, from many a guide."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")

@@ -140,7 +140,7 @@ def lab(build, pytestconfig):
 
 
 def test_all_mail_arrives_after_21_days(lab):
-    lab.wait_for_status("home", "Queue lifetime: vps 30 d")
+    lab.wait_for_details("home", "Queue lifetime: vps 30d")
     lab.switch_home_off()
     lab.send(EXTERNAL_SENDER, EXTERNAL_SENDER, "")
     lab.pass_time(15 * DAY)
@@ -174,7 +174,7 @@ def test_after_40_days_each_message_has_arrived_or_is_reported(lab):
     lab.switch_home_on()
     lab.wait_for_missing(3)
     assert lab.missing() == oldest
-    at_home = lab.wait_for_alert("home", "mail_expired", "Expired messages: 3,")
+    at_home = lab.wait_for_alert("home", "mail_expired", "3 messages,")
     at_relay = lab.wait_for_finding("vps", "friend_mail_expired")
     for finding in (at_home, at_relay):
         assert finding["count"] == 3 and abs(finding["expired"] - expired) < HOUR

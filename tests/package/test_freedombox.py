@@ -167,7 +167,7 @@ def test_as_a_home(world, box, vps):
     world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", ". MX 50 ")))
     box.type("meshctl check")
     check_inbound(world, vps, "through the VPS")
-    box.type_until("meshctl check", "MAIL ARRIVES")
+    box.type_until("meshctl check", "mail is arriving")
 
 
 def test_behind_its_own_relay(world, box, vps):
@@ -191,7 +191,7 @@ def test_it_sends_through_the_exit(world, box):
 
 def test_all_of_it_survives_a_reboot(world, box, vps):
     box.reboot()
-    box.type_until("meshctl check", "MAIL ARRIVES")
+    box.type_until("meshctl check", "mail is arriving")
     check_inbound(world, box, "rebooted, at its own relay")
     check_inbound(world, vps, "rebooted, at the VPS")
     check_outbound(world, "rebooted")

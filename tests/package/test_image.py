@@ -103,7 +103,7 @@ class InFront:
         eva.type("meshctl setup relay", "Done.")
         output = paz.type_until("meshctl status", ". MX 50 ", f" A {eva.public}")
         world.set_zone(paz.domain, "\n".join(records_in(output)))
-        paz.type_until("meshctl status", "MAIL ARRIVES")
+        paz.type_until("meshctl status", "mail is arriving")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
 
     def test_her_server_writes_to_a_friend_whose_only_mx_is_her_own_address(self, eva, paz):

@@ -116,7 +116,7 @@ class Friends(World):
 
     def wait_until_green(self):
         for member in self.members.values():
-            member.type_until("meshctl status", "MAIL ARRIVES")
+            member.type_until("meshctl status", "mail is arriving")
         self.wait_for_all_mail()
 
     def wait_until_connected(self):
@@ -232,7 +232,7 @@ def test_move_the_mx(friends):
     for member in friends.members.values():
         wait_until(
             f"{member.name} sets no address by hand",
-            lambda: "by hand" not in member.type("meshctl check", "MAIL ARRIVES"),
+            lambda: "The pool " not in member.type("meshctl check", "mail is arriving"),
             SECONDS,
             interval=4,
         )
@@ -241,7 +241,7 @@ def test_move_the_mx(friends):
 
 def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
     for member in friends.members.values():
-        member.type("meshctl doctor", "Nothing is wrong")
+        member.type("meshctl doctor", "found no problems")
         friends.set_zone(member.domain, friends.zones[member.domain].replace("@ MX 10 mail\n", ""))
     for member in friends.members.values():
         verified = rf"Verified TLS connection established to \w+\.{POOL}\[{member.public}\]"
@@ -273,7 +273,7 @@ def test_an_outage_is_bridged_and_shown(friends):
     luz.sh(f"podman stop {container.NAME}")
     trace = f"meshctl trace {friends.wait_until_queued('luz')}"
     luz.type_until(trace, EXTERNAL_SENDER, "Queued at")
-    luz.type_until("meshctl status", "wait at")
+    luz.type_until("meshctl status", "waiting at")
     with Prometheus(Beside(luz)) as prometheus:
         assert prometheus.wait_for_alert("MeshdDomainBroken")["domain"] == luz.domain
     luz.sh(f"podman start {container.NAME}")
@@ -306,7 +306,7 @@ def test_a_bare_machine_replaces_a_dead_one(friends):
     assert not new.sh("which meshd tincd nft nsd", check=False)
     *commands, doctor = step("## Restore", OPERATIONS_PAGE)
     friends.type(commands + step("### Restore a publisher", POOL_PAGE))
-    friends.type_until(doctor, "Nothing is wrong")
+    friends.type_until(doctor, "found no problems")
     friends.wait_until_green()
 
 
@@ -314,7 +314,7 @@ def test_it_works_after_a_reboot(friends):
     ana = friends["ana"]
     ana.reboot()
     friends.wait_until_connected()
-    ana.type_until("meshctl doctor", "Nothing is wrong")
+    ana.type_until("meshctl doctor", "found no problems")
     assert friends.dig(POOL, "SOA", ana.public)
     friends.wait_until_green()
 

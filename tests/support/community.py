@@ -258,6 +258,9 @@ class Community(World):
     def wait_for_status(self, name, text, seconds=SECONDS):
         return self.wait_for_output(name, "meshctl status", text, seconds)
 
+    def wait_for_details(self, name, text, seconds=SECONDS):
+        return self.wait_for_output(name, "meshctl why", text, seconds)
+
     def findings(self, name, as_root=False):
         """Returns the diagnoses of a member's domains, then its warnings, as in the JSON of status()."""
         status = self.status(name, as_root)

@@ -104,8 +104,8 @@ class Story(World):
         return output
 
     def wait_until_green(self, name, headline, command="meshctl status"):
-        output = self[name].type_until(f"{command}; echo exit=$?", headline, "To do: nothing", "exit=0")
-        assert "each of you" not in output
+        output = self[name].type_until(f"{command}; echo exit=$?", headline, "OK: ", "exit=0")
+        assert "set pool" not in self[name].type("meshctl why")
         return output
 
     def wait_for_message(self, text):
@@ -138,7 +138,7 @@ def test_make_the_vps_a_relay_and_an_exit(story):
 
 def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
     assert "luz is now your friend" in story.type(step("### 2. Connect"))
-    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
+    story.wait_until_green("vps", "is relaying for friends")
 
 
 def test_status_prints_the_records_and_then_asks_for_a_message(story):
@@ -149,9 +149,11 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
     story.set_zone(DOMAIN, story.zones[DOMAIN].replace(OLD_MX, ""))
     story.type([check])
 
-    output = story["home"].type_until(status[1], "UNTESTED", "send a message from an outside account")
+    output = story["home"].type_until(
+        status[1], "not been tested from the Internet", "Send a message from an outside account"
+    )
     story.mail.deliver(re.search(r"outside account to (\S+)", output)[1])
-    story.wait_until_green("home", "MAIL ARRIVES")
+    story.wait_until_green("home", "mail is arriving")
 
 
 def test_a_message_leaves(story):
@@ -167,15 +169,15 @@ def test_a_message_leaves(story):
 
 
 def test_both_are_green_after_few_commands(story):
-    story.wait_until_green("home", "MAIL ARRIVES")
-    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
+    story.wait_until_green("home", "mail is arriving")
+    story.wait_until_green("vps", "is relaying for friends")
     assert story.typed == step(STORY) and len(story.typed) <= COMMANDS_MAX
 
 
 def test_the_doctor_only_notes_the_exits_stock_resolver(story):
-    story["home"].type("meshctl doctor", "Nothing is wrong")
-    output = story["vps"].type("meshctl doctor; echo exit=$?", "doesn't validate DNSSEC", "exit=0")
-    assert output.count("To do:") == 1
+    story["home"].type("meshctl doctor", "found no problems")
+    output = story["vps"].type("meshctl doctor; echo exit=$?", "does not validate DNSSEC", "exit=0")
+    assert output.count("Note:") == 1 and "Problem:" not in output
 
 
 def write(story, recipient, subject):
@@ -206,7 +208,7 @@ def test_an_alert_leaves_while_the_server_is_down(story):
 
 def test_it_is_still_green_after_a_restart(story):
     story["home"].type("meshctl service restart meshd ingress")
-    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
+    story.wait_until_green("home", "mail is arriving", "meshctl check")
 
 
 @pytest.mark.remedy("friend_not_connected")
@@ -221,7 +223,7 @@ def test_replace_the_vps(story):
     shutil.copy(saved, new.path("/root"))
     assert "Done." in story.type(step("## 1.", GUIDE) + step("## 2.", GUIDE))
     new.type_until("meshctl status", "luz is not connected", "meshctl key")
-    home.type_until("meshctl status", "vps IS NOT CONNECTED", "meshctl friend add")
+    home.type_until("meshctl status", "vps is not connected", "meshctl friend add")
 
     story.type(step("## 3.", GUIDE))
     wait_until("it reconnects", lambda: "not connected" not in home.type("meshctl members"), SECONDS, 2)
@@ -236,8 +238,8 @@ def test_replace_the_vps(story):
     wait_until("it arrives", lambda: any("Subject: moved" in each.text for each in mailbox_messages(home)))
     home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: after the move\n\n")
     assert "Received-SPF: pass" in story.wait_for_message("after the move")
-    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
-    story.wait_until_green("vps", "YOU RELAY FOR FRIENDS")
+    story.wait_until_green("home", "mail is arriving", "meshctl check")
+    story.wait_until_green("vps", "is relaying for friends")
 
 
 def test_a_domain_with_mta_sts_begins_without_a_pool(story):
@@ -248,7 +250,7 @@ def test_a_domain_with_mta_sts_begins_without_a_pool(story):
     mta_sts.start_policy_server(external, DOMAIN, home, external)
     external.write(mta_sts.POLICY, f"version: STSv1\nmode: enforce\nmx: mail.{DOMAIN}\nmax_age: 86400\n")
     story.set_zone(DOMAIN, f"{kept}@ MX 10 mail\nmail A {home.public}")
-    output = home.type_until("meshctl check", "none of your relays shows a valid certificate")
+    output = home.type_until("meshctl check", "none of your relays has a valid certificate")
     assert not records_in(output)
 
     certificate = acme.create_web_certificate(vps, "/etc/vps", host)
@@ -262,8 +264,8 @@ def test_a_domain_with_mta_sts_begins_without_a_pool(story):
 
     records = records_in(home.type_until("meshctl status", f"{DOMAIN}. MX 40 {host}."))
     story.set_zone(DOMAIN, kept + "\n".join(each for each in records if " MX 10 mail." not in each))
-    story.wait_until_green("home", "MAIL ARRIVES", "meshctl check")
-    home.type("meshctl doctor", "Nothing is wrong")
+    story.wait_until_green("home", "mail is arriving", "meshctl check")
+    home.type("meshctl doctor", "found no problems")
     story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
     mta_sts.make_sender_follow_policies(external)
     write(story, MARTA, "verified")
@@ -295,7 +297,7 @@ def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build)
 
     story.add_records(rosa.domain, *records_in(rosa.type_until("meshctl status", ". MX 50 ")))
     write_through(story, "rosa", f"marta@{rosa.domain}")
-    assert "You have no backup MX" in story.wait_until_green("rosa", "MAIL ARRIVES", "meshctl check")
+    assert "You have no backup MX" in story.wait_until_green("rosa", "mail is arriving", "meshctl check")
     assert list(mailbox_messages(rosa))
 
 
@@ -303,7 +305,7 @@ def test_she_becomes_the_homes_second_relay(story):
     printed = records_in(story["home"].type_until("meshctl status", f" A {story['rosa'].public}"))
     story.add_records(DOMAIN, *printed)
     write_through(story, "rosa", MARTA)
-    story["home"].type_until("meshctl check", "MAIL ARRIVES", "To do: nothing")
+    story["home"].type_until("meshctl check", "mail is arriving", "OK: ")
 
 
 def test_the_vps_gets_a_mail_server_later(story):

@@ -16,7 +16,7 @@ def markup(site):
     """Returns the page without style, version, and the findings' words, which tests/cli/screens has."""
     page = site.request("/").text
     page = re.sub(r"<p>[^<]+(?=</p><(pre|blockquote|q)\b)", "<p>...", page)
-    page = re.sub(r"(<style>|<pre>To do: |<span>correomesh )[^<]+", r"\1...", page)
+    page = re.sub(r"(<style>|<pre>|<span>correomesh )[^<]+", r"\1...", page)
     return re.sub(
         r"(<rect class='(\w+)'[^>]*>)(?:<rect class='\2'[^>]*/>)+(?=<rect class='\2')", r"\1...", page
     )

@@ -51,14 +51,14 @@ def test_each_relay_has_its_state_its_share_and_a_band_that_wide(site, browser):
 
 def test_the_week_shows_when_a_relay_stopped(site, browser):
     browser.open(site.url)
-    assert browser.each("#week td:nth-child(2)") == ["4 min ago", "11 min ago", "2 d ago"]
+    assert browser.each("#week td:nth-child(2)") == ["4min ago", "11min ago", "2d ago"]
     assert browser.each("#week svg", "e.querySelectorAll('.messages').length") == [7, 7, 5]
     assert browser.each("#week svg", "e.lastElementChild.classList[0]") == ["canaries", "canaries", "hours"]
 
 
 def test_findings_queues_and_quarantine_are_there(site, browser):
     browser.open(site.url)
-    assert "To do: " in browser.each("#findings pre")[0]
+    assert ":\n  meshctl " in browser.each("#findings pre")[0]
     assert browser.each(".figure") == ["5", "2"]
     assert "paz.example, here" in browser.each("#queues li")[0]
 
@@ -66,9 +66,9 @@ def test_findings_queues_and_quarantine_are_there(site, browser):
 def test_it_says_what_waits_and_what_was_kept(site, browser):
     browser.open(site.url)
     assert browser.each("#outage p") == [
-        "2 messages wait at paz.",
-        "To read copies of your queued mail, type: meshctl rescue Maildir",
-        "ana and rosa kept 12 messages for you. The last came 3 h 03 ago.",
+        "2 messages are waiting at paz.",
+        "To read queued mail in the meantime:\n  meshctl rescue Maildir",
+        "ana and rosa delivered 12 queued messages, most recently 3h 3min ago.",
     ]
 
 
@@ -95,7 +95,7 @@ def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
     present, missing = browser.each("#dns pre")
     assert present == f"luz.example. MX 10 {site.status['mx']}."
     assert f"radio.example. MX 50 {site.status['mx']}." in missing
-    assert browser.each("#listings li") == ["paz not listed: the member leaves it out"]
+    assert browser.each("#listings li") == ["paz not listed: withdrawn by the member"]
     site.status["domains"][1]["diagnosis"] = {
         "code": "no_relay_offered",
         "stage": "relays",
@@ -125,8 +125,8 @@ def test_an_event_words_the_case_of_its_finding(site, browser):
     site.answers["log"] = [event, {**event, "member": "ana"}]
     browser.open(site.url)
     assert browser.each("#events p") == [
-        "Warning: ana is draining, or wants to leave",
-        "Warning: another member is draining, or wants to leave",
+        "Warning: ana is draining or about to leave",
+        "Warning: another member is draining or about to leave",
     ]
 
 
@@ -139,9 +139,9 @@ def test_an_event_that_lacks_a_name_shows_no_code(site, browser):
     ]
     browser.open(site.url)
     assert browser.each("#events p") == [
-        "Warning: libre.example has a DS record for mx.libre.example whose key no publisher has",
-        "Warning: The name server ns.example has an old copy of mx.libre.example",
-        "Warning: ..., an MX of luz.example, has no TLSA record that senders can validate",
+        "Warning: libre.example has a DS record for mx.libre.example that does not match any publisher's key",
+        "Warning: The name server ns.example has a stale copy of mx.libre.example",
+        "Warning: ..., an MX host for luz.example, has no TLSA record that senders can validate",
     ]
 
 

@@ -3,12 +3,12 @@
 
 import contextlib
 import json
-import re
 
 from tests.e2e.operator import DETECTION_SECONDS, is_tolerated
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import INGRESS, SECONDS, finding_names
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVER
 
@@ -37,8 +37,8 @@ def check(community, name, expected_status, code=None):
 
 
 def type_remedy(community, name, finding):
-    """Types the command that follows "type:" in the remedy of a finding."""
-    community.type(name, re.search(r"[Tt]ype: (.*)", finding["remedy"])[1])
+    """Runs the last step of a finding's remedy."""
+    community.type(name, fix_commands(finding["remedy"])[-1])
 
 
 def raise_firewall(machine, *allowed, table="inet filter"):
@@ -131,6 +131,6 @@ def dump_pool(publisher):
 
 def delete_record(community, finding):
     """Deletes the record that a remedy names from the pool's parent zone."""
-    record = finding.extract(r"delete this DNS record: (.*)")
+    record = finding.extract(r"delete this DNS record:\n  (.*)")
     assert record in community.zones[POOL_PARENT]
     community.set_zone(POOL_PARENT, community.zones[POOL_PARENT].replace(record, ""))

@@ -24,7 +24,7 @@ def open_outgoing_port_25(community, name):
 
 
 def test_status_names_whom_luz_has_to_trust(community):
-    community.wait_for_status("luz", f"the registrars of your domains and of {POOL} the publishers: ana")
+    community.wait_for_details("luz", f"the registrars of your domains and of {POOL} the publishers: ana")
 
 
 @pytest.mark.remedy("publisher_reaches_nobody")
@@ -33,7 +33,7 @@ def test_the_publisher_has_no_outgoing_port_25(community, operator):
 
     def mend(_):
         community.wait_for_relays("luz", ["ana"])
-        community.wait_for_output("ana", f"meshctl why {LUZ}", "rosa not listed: it doesn't answer")
+        community.wait_for_output("ana", f"meshctl why {LUZ}", "rosa not listed: not responding")
         open_outgoing_port_25(community, "ana")
 
     shut_outgoing_port_25(community["ana"])
@@ -48,7 +48,7 @@ def test_nobody_else_has_reached_the_only_publisher(community, operator):
     """luz's ingress first has to forget the mail that has come through ana."""
 
     def write_from_outside(finding):
-        recipient = finding.extract(r"outside account to (\S+)")
+        recipient = finding.extract(r"outside account to (\S+)\.")
         smtp.send(recipient, to=community["ana"].public, machine=community.external)
 
     luz = community["luz"]
@@ -66,7 +66,7 @@ def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, o
     """SPEC 10.7"""
 
     def mend(finding):
-        community.wait_for_status("luz", "rosa at 1 of 2")
+        community.wait_for_details("luz", "rosa OK 1 of 2 servers")
         delete_record(community, finding)
 
     secondary, mx = community.external, community.mx("luz")

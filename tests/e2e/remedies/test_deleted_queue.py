@@ -9,6 +9,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import luz_is_away, queue_at
 from tests.support.community import RELAY, SECONDS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
 
@@ -40,7 +41,7 @@ def test_relay_and_home_say_what_is_lost(community, relay, deleted):
         queue_at(community, relay, 7)
         machine.sh(f"systemctl stop meshd@{NET}; rm -r {deleted}; systemctl start meshd@{NET}")
         community.wait_for_finding(relay, "queue_deleted")
-    community.wait_for_output("luz", "meshctl status", f"{relay} reports that the queue of its relay")
+    community.wait_for_output("luz", "meshctl status", f"{relay} reports that its relay queue")
 
     at_relay, at_home = warning(community, relay, "queue_deleted"), warning(
         community, "luz", "queued_mail_lost"
@@ -77,11 +78,11 @@ def test_a_longer_lifetime_saves_mail_that_is_already_queued(community):
         assert "nothing was changed" in rosa.sh("! meshctl queue release luz </dev/null")
         rosa.sh("meshctl queue release --yes luz; meshctl check")
         assert "550" in community.wait_for_finding("rosa", "absence_notice_failed")["reason"]
-        rosa.sh(community.wait_for_finding("rosa", "mail_expiring")["remedy"].partition("    ")[0])
+        rosa.sh(fix_commands(community.wait_for_finding("rosa", "mail_expiring")["remedy"])[0])
         wait_until_cleared(community, "rosa", "mail_expiring")
         backdate_queue(rosa, 40)
         rosa.sh("meshctl queue release luz")
-        community.wait_for_status("luz", "rosa 100 d")
+        community.wait_for_details("luz", "rosa 100d")
     wait_until("rosa's queue is empty", lambda: "marta@" not in community.queue("rosa"), SECONDS, interval=1)
     wait_until_cleared(community, "rosa", "absence_notice_failed")
     assert rosa.read(f"{QUEUE}/expired") == ""

@@ -36,7 +36,7 @@ def test_status_shows_the_facts_only_to_root(community, luz):
     as_root = luz.sh("meshctl status", check=False)
     as_meshd = luz.sh("setpriv --reuid meshd --regid meshd --clear-groups meshctl status", check=False)
     luz.sh(f"chmod o-r /etc/meshd/{NET}/key")
-    assert "chmod o=" in as_root and "chmod o=" not in as_meshd and "MAIL ARRIVES" in as_meshd
+    assert "chmod o=" in as_root and "chmod o=" not in as_meshd and "mail is arriving" in as_meshd
 
 
 @pytest.mark.remedy("doctor:meshd_down")
@@ -106,7 +106,7 @@ def test_version_1_1_stored_mta_other_before_postfix_was_installed(community, lu
 @pytest.mark.remedy("doctor:tinc_address_stale")
 def test_tinc_has_an_old_address(luz, operator):
     def correct_address(finding):
-        path, line = finding.extract(r"(/etc/tinc/\S+), .*(Address = .*)")
+        path, line = finding.extract(r"(/etc/tinc/\S+) .*\n  (Address = .*)")
         luz.sh(f"sed -i 's/^Address.*/{line}/' {path}")
 
     luz.sh(f"sed -i 's/^Address.*/Address = 203.0.113.99/' {TINC}/hosts/luz")

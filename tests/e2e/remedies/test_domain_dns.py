@@ -8,6 +8,7 @@ import pytest
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, add_domain_to_mta, check, nsd_zone
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support.community import SECONDS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, REGISTRAR, RESOLVER
 
@@ -95,7 +96,7 @@ def serve_copy(community, machine):
 
 
 def delete_mx(community, finding):
-    record = re.search(r"delete this record in the DNS of \S+: (.*)", finding["remedy"])[1]
+    record = re.search(r"delete this record.*:\n  (.*)", finding["remedy"])[1]
     assert f"@ {record}.\n" in community.zones[LUZ]
     community.set_zone(LUZ, community.zones[LUZ].replace(f"@ {record}.\n", ""))
 
@@ -154,7 +155,7 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     community.configure("luz", "public_address", None)
     wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))
     finding = check(community, "luz", WARNING, "mx_host_untested")
-    community.type("luz", re.search("run: (.*)", finding["remedy"])[1])
+    community.type("luz", re.search(r"run:\n  (.*)", finding["remedy"])[1])
     community["luz"].sh("meshctl check", check=False)
     codes = [each["code"] for each in community.findings("luz")]
     community.configure("luz", "public_address", address or None)
@@ -207,7 +208,7 @@ def test_the_relays_could_not_look_up_a_new_domain(community, operator):
     def end_outage(finding):
         for relay in relays:
             relay.sh("nft delete table ip outage")
-        community.type("luz", finding.remedy.splitlines()[0])
+        community.type("luz", fix_commands(finding.remedy)[0])
 
     for relay in relays:
         relay.run(

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from tests.e2e.scenario import LUZ
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -38,7 +39,7 @@ def test_a_newcomer_begins_as_a_relay(community, operator):
     """Her Postfix has no port for the Internet yet. `domain add` says what it needs."""
 
     def claim_the_domain(finding):
-        add = finding.extract(r"^(.*?)    ").replace("DOMAIN", "paz.example")
+        add = fix_commands(finding.remedy)[0].replace("DOMAIN", "paz.example")
         refusal = " ".join(paz.sh(f"! {add}").split())
         port, command = re.search(r"such as (\d+), then run: (.*?) usage:", refusal).groups()
         paz.sh(f"postconf -F smtp/inet/service={port}; postconf -e inet_interfaces=all")

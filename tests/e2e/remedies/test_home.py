@@ -14,7 +14,7 @@ def operator(community, operator):
     """The operator also knows how to change an address in DNS."""
 
     def change_address(finding):
-        new, old = finding.extract(r"write (\S+) wherever (\S+) stands")
+        old, new = finding.extract(r"Replace (\S+) with (\S+) in DNS")
         for zone, records in list(community.zones.items()):
             if old in records:
                 community.set_zone(zone, records.replace(old, new))
@@ -40,9 +40,13 @@ def test_the_vpn_is_down(community, operator):
 def test_the_internet_connection_is_down(community):
     luz = community["luz"]
     luz.sh("ip link set wan down")
-    screen = community.wait_for_output("luz", "meshctl check", "OFFLINE")
+    screen = community.wait_for_output("luz", "meshctl check", "offline")
     luz.sh("ip link set wan up")
-    assert screen.count("To do:") == 1 and len(screen.partition("OFFLINE")[2].split()) < 60
+    assert (
+        "Problem:" not in screen
+        and "your router" in screen
+        and len(screen.partition("offline")[2].split()) < 60
+    )
     community.wait_until_mail_arrives("luz")
 
 

@@ -15,6 +15,7 @@ from tests.e2e.scenario import LUZ
 from tests.support import acme, dnssec
 from tests.support.community import Community
 from tests.support.mta_sts import POLICY, make_sender_follow_policies, policy_in, start_policy_server
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
 
@@ -98,12 +99,14 @@ def test_a_domain_with_dane_needs_a_pool(community):
     community.type("luz", "meshctl config unset pool")
     remedy = community.wait_for_finding("luz", "pool_not_configured")["remedy"]
     assert_no_mx_is_offered(community)
-    community.type("luz", remedy.rpartition("type: ")[2].replace("NAME", POOL))
+    community.type("luz", fix_commands(remedy)[-1].replace("NAME", POOL))
 
 
 @pytest.mark.remedy("mx_would_lose_dane")
 def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
-    assert community.wait_for_finding("luz", "mx_would_lose_dane")["remedy"].endswith("type: meshctl dnssec")
+    assert community.wait_for_finding("luz", "mx_would_lose_dane")["remedy"].endswith(
+        "run:\n  meshctl dnssec"
+    )
     assert_no_mx_is_offered(community)
     dnssec.turn_on(community, "ana")
     community["luz"].sh("meshctl check")
@@ -127,7 +130,7 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
         assert "No valid certificate" in community[name].sh(f"{command} --yes", check=False)  # no such CA
         community.type(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
     community["ana"].sh("meshctl relay-config; meshctl check", check=False)  # as the timers do
-    assert community.wait_for_finding("ana", "renewal_overdue")["remedy"] == command
+    assert community.wait_for_finding("ana", "renewal_overdue")["remedy"].endswith(f"run:\n  {command}")
     for name, key in keys.items():
         community.type(name, f"{command} --yes")
         assert community[name].read(f"{ETC}/mx.pem").startswith(key)
@@ -231,7 +234,7 @@ def test_a_blocked_relay_must_leave_the_mx(community):
     community.type("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_host_harmful/former_relay")
     status = community["luz"].sh("meshctl status")
-    record = re.search(rf"delete this record in the DNS of {LUZ}: (.*)", status)
+    record = re.search(rf"zone for {LUZ}, delete this record:\n +(.*)", status)
     assert f"{LUZ}. {record[1]}." in community.zones[LUZ]
     community.set_zone(LUZ, community.zones[LUZ].replace(f"{LUZ}. {record[1]}.", ""))
     community["luz"].sh("meshctl check")

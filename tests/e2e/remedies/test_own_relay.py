@@ -7,6 +7,7 @@ from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import INGRESS, RELAY, RELAY_LOG, SECONDS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -38,7 +39,7 @@ def test_own_mail_takes_the_own_route(community):
     wait_for_route(community, "active")
     send_through(community, "luz")
     wait_for_delivery(community, 1)
-    assert "At this relay: mail is accepted" in community.type("luz", f"meshctl why {LUZ}")
+    assert "On this relay: mail is accepted" in community.type("luz", f"meshctl why {LUZ}")
 
 
 @pytest.mark.remedy("own_relay_stuck")
@@ -72,6 +73,6 @@ def test_no_mail_is_queued_while_the_queue_cannot_be_listed(community):
     wait_until("the relay defers what it would have to queue", is_deferred, SECONDS, interval=1)
     luz.sh(f"systemctl start {INGRESS}")
     assert smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("250")
-    community.type("luz", finding["remedy"].partition("\n")[0])
+    community.type("luz", fix_commands(finding["remedy"])[0])
     wait_for_route(community, "active")
     send_through(community, "luz")

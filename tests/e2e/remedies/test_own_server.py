@@ -7,6 +7,7 @@ from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, type_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, UNITS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER
 
@@ -76,7 +77,7 @@ def test_the_content_filter_before_the_queue_is_dead(community, luz):
     offer_messages(community, 8)
     finding = check(community, "luz", WARNING, "mta_rejects_messages")
     assert finding["reason"].startswith("451 4.3.0")
-    assert "451 4.3.0" in luz.sh(finding["remedy"].partition("    ")[0])
+    assert "451 4.3.0" in luz.sh(fix_commands(finding["remedy"])[0])
 
 
 @pytest.mark.remedy("mta_defers")
@@ -84,7 +85,7 @@ def test_relays_queue_for_a_server_that_defers_only_at_the_operators_word(commun
     configure(luz, "smtpd_milters=inet:127.0.0.1:11332")  # a dead rspamd
     assert offer_messages(community, 1)[0].startswith("4") and MARTA not in community.queue("ana")
     finding = check(community, "luz", CRITICAL, "mta_defers")
-    community.type("luz", finding["remedy"].rpartition("Type: ")[2])
+    community.type("luz", fix_commands(finding["remedy"])[-1])
     assert offer_messages(community, 1)[0].startswith("250") and MARTA in community.queue("ana")
     configure(luz, "smtpd_milters=")
     community.type("luz", "meshctl service restart ingress")
@@ -124,7 +125,7 @@ def test_a_filter_refuses_all_mail(community, luz):
     configure(luz, "header_checks=static:{REJECT broken rule}")
     assert all(reply[0] == "5" and "broken rule" in reply for reply in offer_messages(community, 4))
     finding = check(community, "luz", OK, "mta_rejects_messages/refused")
-    assert luz.sh(finding["remedy"].partition("    ")[0]).count("broken rule") == 4
+    assert luz.sh(fix_commands(finding["remedy"])[0]).count("broken rule") == 4
 
 
 @pytest.mark.remedy("mta_queue_unknown")
@@ -194,6 +195,6 @@ def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
 @pytest.mark.remedy("domain_unclaimed")
 def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
     assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
-    community.type("teo", community.wait_for_finding("teo", "domain_unclaimed")["remedy"])
+    community.type("teo", fix_commands(community.wait_for_finding("teo", "domain_unclaimed")["remedy"])[0])
     community.mail.deliver(f"marta@{SHOP}")
     assert not has_finding(community, "domain_unclaimed")

@@ -11,6 +11,7 @@ import pytest
 
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, Community, finding_names
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK, mailbox_messages
 
@@ -152,7 +153,7 @@ def test_a_local_user_does_not_keep_the_relay_from_starting(community, luz):
 @pytest.mark.remedy("own_server_unsafe")
 def test_the_printed_change_closes_the_high_port(community, luz):
     master = luz.read(f"/run/{RELAY}.pid")
-    assert check_for(community, "luz", "own_server_unsafe")["remedy"].startswith("meshctl setup relay")
+    assert check_for(community, "luz", "own_server_unsafe")["remedy"].endswith("  meshctl setup relay")
     community.setup_relay("luz")
     check_until_green(community)
     assert luz.sh("meshctl config get home").split() == ["localhost", "26"]
@@ -166,7 +167,7 @@ def test_the_printed_change_closes_the_high_port(community, luz):
 def test_a_postfix_that_has_lost_its_way_to_friends_is_reported(community, luz):
     luz.sh("postconf -X best_mx_transport; postfix reload")
     remedy = check_for(community, "luz", "own_server_unsafe/mail_loop")["remedy"]
-    output = luz.sh(f"{remedy.split('    ')[0]} --yes", check=False)
+    output = luz.sh(f"{fix_commands(remedy)[0]} --yes", check=False)
     luz.sh(re.search(r"^  (.*best_mx_transport=.*)$", output, re.M)[1])
     check_until_green(community)
 
@@ -196,7 +197,7 @@ def test_a_nat_rule_that_leads_past_the_relay_is_reported(community, luz):
     luz.run("nft", f"table ip other {{ {'; '.join(chains)}; }}")
     finding = check_for(community, "luz", "relay_mta_down")
     assert finding["failure"] == "port-diverted"
-    assert rule in luz.sh(re.search(r"To see the rule, type: (.*)", finding["remedy"])[1])
+    assert rule in luz.sh(re.search(r"Find the rule:\n  (.*)", finding["remedy"])[1])
     luz.run("nft", "delete table ip other")  # as its port is 26 then, it has no effect
     check_until_green(community)
 

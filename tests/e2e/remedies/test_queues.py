@@ -7,6 +7,7 @@ from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=300)
@@ -43,7 +44,7 @@ def use_up_quota(community, *relays):
 
 def find_and_remove_filter(community, finding):
     """Types the remedy's command, which has to quote the server's deferral. During a retry it can't."""
-    community.wait_for_output("luz", finding.extract(r"^(.*?)    "), "4.7.1")
+    community.wait_for_output("luz", fix_commands(finding.remedy)[0], "4.7.1")
     set_content_filter(community, None)
 
 
@@ -61,9 +62,9 @@ def test_a_milter_has_stopped(community, operator):
 
     def queue_and_repair(finding):
         connection = {"to": community["ana"].public, "machine": community.external}
-        assert "Relays queue nothing" in finding.text
+        assert "Relays do not queue" in finding.text
         assert smtp.rcpt(f"marta@{LUZ}", **connection).startswith("4")
-        community.type("luz", finding.extract(r"queue. Type: (.*)"))
+        community.type("luz", finding.command)
         queue_at(community, "ana")
         luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
         community.type("luz", "meshctl service restart ingress")
@@ -140,7 +141,7 @@ def test_mail_is_queued_for_a_blocked_member(community, operator):
     """ana is the only publisher, so luz gets new mail only when they are friends again."""
 
     def release_and_make_up(finding):
-        community.type("ana", finding.extract(r"^(.*?)    "))
+        community.type("ana", fix_commands(finding.remedy)[0])
         wait_until("ana has delivered the mail", lambda: not community.queue("ana"), SECONDS)
         community.type("ana", "meshctl unblock luz")
         community.befriend("luz", "ana")

@@ -6,6 +6,7 @@ import pytest
 from tests.e2e.remedies.helpers import leave, leave_only_rosa
 from tests.support import smtp
 from tests.support.community import SECONDS
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET
 
@@ -22,9 +23,7 @@ def test_no_friend_relays(community, operator):
 @pytest.mark.remedy("relay_wrong_host")
 def test_the_relay_has_the_public_address_of_another_mta(community, operator):
     def correct_address(finding):
-        community.type(
-            "rosa", finding.extract(r": (meshctl .*)").replace("ADDRESS", community["rosa"].public)
-        )
+        community.type("rosa", finding.command.replace("ADDRESS", community["rosa"].public))
         community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
     refuse = "postconf -e smtpd_relay_restrictions=permit_mynetworks,reject_unauth_destination"
@@ -51,8 +50,8 @@ def test_a_relay_that_is_leaving_says_so_and_defers_new_mail(community):
     community.befriend("luz", "ana")
     leave(community, "rosa")
     wait_until("rosa defers mail for luz", is_deferred, SECONDS, interval=1)
-    community.wait_for_status("rosa", "THIS SERVER IS LEAVING")
-    command = community.wait_for_finding("rosa", "leaving")["remedy"].partition("    ")[0]
+    community.wait_for_status("rosa", "this server is leaving")
+    command = fix_commands(community.wait_for_finding("rosa", "leaving")["remedy"])[0]
     assert "meshctl undo" in community.type("rosa", command)
 
 

@@ -52,7 +52,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     def lists_the_message(name):
         screen = community.type(name, "meshctl queue")
         assert (
-            re.search(rf"\d+ (s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
+            re.search(rf"\d+(s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
         )
         return True
 
@@ -71,7 +71,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     )
     luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
     assert "> 554 5.7.1" in output
-    assert "Subject: x" in community.type("luz", re.search("type: (.*)", output)[1])
+    assert "Subject: x" in community.type("luz", re.search(r"run:\n +(.*)", output)[1])
     wait_until("the message has left rosa's queue", lambda: MARTA not in community.queue("rosa"))
     community.type("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
     states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
@@ -123,7 +123,7 @@ def test_a_new_alert_address_is_tested_and_a_failure_shows_in_status(community):
     community.type("rosa", "meshctl config set alert_to nobody@nowhere.example")
     community.wait_for_finding("rosa", "alert_not_sent")
     community.type("rosa", f"meshctl config set alert_to {EXTERNAL_SENDER}")
-    wait_until("the test arrives", lambda: mail_with(community, r"^\[TEST\] Alerts reach you here$"), SECONDS)
+    wait_until("the test arrives", lambda: mail_with(community, r"^\[TEST\] Test alert$"), SECONDS)
     wait_until("the warning ends", lambda: "alert_not_sent" not in warnings(), SECONDS, interval=1)
 
 
@@ -137,7 +137,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     clock.skip(11)  # only once: a further skip could time out the job after it has sent the alert
     (alert,) = wait_until(
         "the alert arrives",
-        lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down[^]]*\] YOUR RELAY DOESN'T"),
+        lambda: mail_with(community, r"^\[ALERT [^]]*relay_mta_down[^]]*\] CRITICAL: your relay is not"),
         SECONDS,
     )
     assert alert["Date"].datetime and alert["Message-ID"] and "meshctl doctor" in alert.get_content()

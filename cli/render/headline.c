@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/headline.h"
+
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/finding_text.h"
+#include "cli/render/text.h"
+#include "proto/health/finding.h"
+#include "proto/util/alloc.h"
+
+enum exit_status exit_status_of_state(const char *state)
+{
+	static const struct {
+		const char *state;
+		enum exit_status status;
+	} states[] = {
+	        {"mail_arrives", EXIT_OK},
+	        {"relaying", EXIT_OK},
+	        {"publishing", EXIT_OK},
+	        {"proven", EXIT_OK},
+	        {"untested", EXIT_WARNING},
+	        {"unconfigured", EXIT_WARNING},
+	        {"needs_attention", EXIT_WARNING},
+	        {"failing", EXIT_CRITICAL},
+	        {"broken", EXIT_CRITICAL},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
+		if (strcmp(states[i].state, state) == 0)
+			return states[i].status;
+	}
+	return EXIT_FAILED;
+}
+
+enum exit_status status_exit_status(const json_t *view)
+{
+	static const char *const lists[] = {"warnings", "facts"};
+	enum exit_status status = exit_status_of_state(field_text(view, "state"));
+
+	for (size_t k = 0; k < ARRAY_COUNT(lists); k++) {
+		const json_t *list = json_object_get(view, lists[k]);
+
+		for (size_t i = 0; i < json_array_size(list); i++) {
+			const json_t *finding = json_array_get(list, i);
+
+			if (finding_type(finding_code_named(field_text(finding, "code")))->severity ==
+			        SEVERITY_FAILING)
+				return EXIT_CRITICAL;
+			if (status == EXIT_OK && field_flag(finding, "needs_action"))
+				status = EXIT_WARNING;
+		}
+	}
+	return status;
+}
+
+const char *severity_word(enum exit_status status)
+{
+	if (status == EXIT_OK)
+		return _("OK");
+	if (status == EXIT_WARNING)
+		return _("WARNING");
+	return status == EXIT_CRITICAL ? _("CRITICAL") : _("UNKNOWN");
+}
+
+/* Describes the server's state, for use when no finding supplies the headline. */
+static json_t *state_description_new(const json_t *view, bool is_healthy)
+{
+	const char *name = field_word(view, "name");
+	const char *but = is_healthy ? "" : _(", but something needs attention");
+
+	if (field_equals(view, "state", "mail_arrives"))
+		return json_sprintf(_("mail is arriving at %s%s"), name, but);
+	if (field_equals(view, "state", "relaying"))
+		return json_sprintf(_("%s is relaying for friends%s"), name, but);
+	if (field_equals(view, "state", "publishing"))
+		return json_sprintf(_("%s is publishing the pool%s"), name, but);
+	if (field_equals(view, "state", "unconfigured"))
+		return json_sprintf(_("%s is not set up yet"), name);
+	return json_sprintf(_("%s needs attention"), name);
+}
+
+json_t *status_headline_new(const json_t *view)
+{
+	enum exit_status status = status_exit_status(view);
+	struct finding_text cause = finding_text_new(view, field_object(view, "cause"));
+	json_t *state = state_description_new(view, status == EXIT_OK);
+	json_t *headline = json_sprintf("%s: %s", severity_word(status),
+	        cause.headline[0] != '\0' ? cause.headline : json_string_value(state));
+
+	json_decref(state);
+	finding_text_free(&cause);
+	return headline;
+}
+
+static long long oldest_test_age_s(const json_t *domains)
+{
+	long long oldest_s = 0;
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		const json_t *stages = json_object_get(json_array_get(domains, i), "stages");
+
+		for (size_t k = 0; k < json_array_size(stages); k++) {
+			long long age_s = field_integer(json_array_get(stages, k), "age_s");
+
+			oldest_s = age_s > oldest_s ? age_s : oldest_s;
+		}
+	}
+	return oldest_s;
+}
+
+void print_headline(FILE *out, const json_t *view)
+{
+	const json_t *domains = json_object_get(view, "domains");
+	enum exit_status status = status_exit_status(view);
+	const char *problem_style = status == EXIT_CRITICAL ? STYLE_BAD : STYLE_WARNING;
+	json_t *headline = status_headline_new(view);
+
+	fprintf(out, "%s%s" STYLE_END, status == EXIT_OK ? STYLE_GOOD : problem_style,
+	        json_is_string(headline) ? json_string_value(headline) : "");
+	if (status == EXIT_OK && json_array_size(domains) > 0)
+		fprintf(out, _(" (checked %s)"), ago_label(oldest_test_age_s(domains)).text);
+	fputc('\n', out);
+	json_decref(headline);
+}
