@@ -16,9 +16,7 @@
 enum {
 	WATCH_INTERVAL_S = 2,
 	CHECK_POLL_MS = 400,
-	/*
-	 * Twice the 60 s limit of a meshd job: an earlier job may have to end before the check's can start.
-	 */
+	/* Twice meshd's 60 s job timeout, because a running job may have to finish first. */
 	CHECK_POLLS_MAX = 120000 / CHECK_POLL_MS,
 };
 
@@ -37,13 +35,15 @@ static const json_t *pending_tests(const json_t *view)
 
 /* --- Reports --- */
 
-/* Prints meshd's answer to `status`, with the facts that root sees, and releases it. Returns the exit status.
+/*
+ * Prints the `status` response and releases it. As root, adds the system checks first. Returns the exit
+ * status.
  */
 static enum exit_status report_status(const struct cli *cli, render_fn *render, json_t *view)
 {
 	enum exit_status status;
 
-	/* Below a prefix, the configuration is not that of this machine. */
+	/* With --prefix, the configuration does not describe this machine. */
 	if (geteuid() == 0 && cli->paths.prefix[0] == '\0')
 		json_object_set_new(view, "facts", facts_gather(cli, view, FACTS_QUICK, false));
 	status = status_exit_status(view);
@@ -86,7 +86,7 @@ enum exit_status command_status(struct cli *cli)
 
 	if (cli_option(cli, "--watch") == NULL)
 		return show_status(cli);
-	do { /* until a signal, also while meshd is down */
+	do { /* until interrupted, even while meshd is down */
 		if (!cli->is_json)
 			fputs("\033[H\033[2J", stdout);
 		status = show_status(cli);
@@ -96,8 +96,8 @@ enum exit_status command_status(struct cli *cli)
 }
 
 /*
- * Reports that no member claims the domain of `address`. Suggests `meshctl trace`, since an operator who
- * types a whole address is probably looking for a message.
+ * Reports that no member hosts the domain of `address`. Suggests `meshctl trace`, since an operator who
+ * enters a full address is probably looking for a message.
  */
 static enum exit_status fail_unknown_address(const char *address, const char *domain)
 {
@@ -109,9 +109,7 @@ static enum exit_status fail_unknown_address(const char *address, const char *do
 	        ERROR_NOT_FOUND, remedy, _("no member has added %s, so no relay accepts its mail"), domain);
 }
 
-/*
- * Sends meshd the query `why` for the argument: a domain, or an address's domain. Returns like query_fetch().
- */
+/* Sends meshd a `why` query for the domain in the first argument. Returns like query_fetch(). */
 static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
 {
 	const char *at_sign = strrchr(cli->argv[0], '@');
@@ -178,7 +176,7 @@ static void print_ended_tests(const struct cli *cli, const json_t *tests, const 
 	}
 }
 
-/* Starts all tests, and waits until they have ended or the time is up. Returns like query_fetch(). */
+/* Starts all tests and waits until they finish or time out. Returns like query_fetch(). */
 static enum exit_status run_tests(const struct cli *cli, json_t **view)
 {
 	enum exit_status status = query_fetch(cli, "check", 0, NULL, view);
@@ -199,7 +197,7 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 		if (status != EXIT_OK)
 			return status;
 	}
-	/* This is part of the result: the screen that follows has the earlier results of these tests. */
+	/* Timeouts go to stdout, because the status that follows shows stale results for those tests. */
 	for (size_t i = 0; i < json_array_size(pending_tests(*view)); i++) {
 		const char *test = json_string_value(json_array_get(pending_tests(*view), i));
 
@@ -214,7 +212,7 @@ enum exit_status command_check(struct cli *cli)
 	json_t *view = NULL;
 	bool is_fresh;
 
-	/* A wrong domain is reported at once, not after the tests. */
+	/* Reject an unknown domain before spending time on the tests. */
 	if (cli->argc > 0 && (status = fetch_domain(cli, &view)) != EXIT_OK)
 		return status;
 	json_decref(view);
@@ -243,7 +241,7 @@ enum exit_status command_doctor(struct cli *cli)
 
 	if (client_call(cli, "status", 0, NULL, &view) != EXIT_OK || !json_is_object(view)) {
 		json_decref(view);
-		view = NULL; /* the facts will say that meshd is down */
+		view = NULL; /* the system checks will report that meshd is down */
 	}
 	facts = facts_gather(cli, view, depth, true);
 	if (facts == NULL) {

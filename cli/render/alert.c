@@ -13,12 +13,12 @@
 #include "proto/types/key.h"
 #include "proto/util/alloc.h"
 
-/* --- What an alert may say --- */
+/* --- Removing untrusted text --- */
 
 enum origin {
 	ORIGIN_FOREIGN,
-	ORIGIN_OURS,   /* a code, an address, a key, or what the operator has written */
-	ORIGIN_MEMBER, /* the operator's name for a member; or its own, if it has a "sponsor" */
+	ORIGIN_OURS,   /* a code, address, key or local setting */
+	ORIGIN_MEMBER, /* a member's name; self-chosen, and so untrusted, if it has a "sponsor" */
 	ORIGIN_DOMAIN, /* one of the operator's domains, or one that another member claims */
 	ORIGIN_DNS,    /* a host name from the operator's zone, or from the pool's parent; not validated */
 };
@@ -71,7 +71,7 @@ static const json_t *find_own_domain(const json_t *status, const char *name)
 	return NULL;
 }
 
-/* Returns a new string that may stand for the string `field` of `object`, or NULL. */
+/* Returns a new, sanitized copy of the string `field` of `object`, or NULL to drop the field. */
 static json_t *safe_text(const json_t *status, const json_t *object, const char *field)
 {
 	const char *text = field_text(object, field);
@@ -95,7 +95,7 @@ static json_t *safe_text(const json_t *status, const json_t *object, const char 
 	return NULL;
 }
 
-/* Returns a copy of `value`, a part of `status`, without other parties' text; NULL if it is only a string. */
+/* Recursively copies `value`, a part of `status`, without untrusted text. Returns NULL for a bare string. */
 static json_t *safe_copy(const json_t *status, json_t *value)
 {
 	json_t *copy, *part;
@@ -121,7 +121,7 @@ static json_t *safe_copy(const json_t *status, json_t *value)
 	return copy;
 }
 
-/* --- What it is about --- */
+/* --- Selecting the findings --- */
 
 static bool has_code(const json_t *findings, const char *code)
 {
@@ -132,7 +132,9 @@ static bool has_code(const json_t *findings, const char *code)
 	return false;
 }
 
-/* Returns the diagnosis of the domain `subject`, or else an untested domain's with that code, or NULL. */
+/*
+ * Returns the diagnosis for `subject`: a domain, or the code of an untested domain's diagnosis. May be NULL.
+ */
 static json_t *find_diagnosis(const json_t *view, const char *subject)
 {
 	const json_t *domains = json_object_get(view, "domains");
@@ -179,7 +181,7 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 	return view;
 }
 
-/* --- The text --- */
+/* --- Rendering --- */
 
 /* Prints the finding's headline or, if it has none, its first sentence. */
 static void print_subject(FILE *out, const json_t *view, const json_t *finding)
@@ -202,7 +204,7 @@ static void print_findings(FILE *out, const json_t *view)
 {
 	const json_t *findings = json_object_get(view, "findings");
 
-	if (json_array_size(findings) == 0) /* they have just ended */
+	if (json_array_size(findings) == 0) /* they cleared just after the alert fired */
 		fprintf(out, _("%s needs attention\n"), field_text(view, "name"));
 	else
 		print_subject(out, view, json_array_get(findings, 0));

@@ -29,7 +29,7 @@ struct rendered_config_error render_config_error(const json_t *object, const cha
 	snprintf(error.other, sizeof error.other, "%s", field_text(object, "other"));
 	snprintf(paths.etc, sizeof paths.etc, "%s", field_text(object, "directory"));
 	rendered.message = config_error_text(&paths, &error);
-	paths_init(&paths, "", command_word(net)); /* the remedy can be a command with that directory */
+	paths_init(&paths, "", command_word(net)); /* the remedy may include this directory */
 	snprintf(rendered.remedy.text, sizeof rendered.remedy.text, "%s",
 	        net_option_add(config_error_remedy(&paths, &error).text));
 	return rendered;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Turns the "config_error" object of meshd's answers into sentences, with the texts of
- * store/config/config_error.h.
+ * Formats the "config_error" object in meshd's responses, using the messages in store/config/config_error.h.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The wording of the diagnoses, in the order of the stages of the mail path.
+ * Message templates for diagnoses, ordered by mail path stage.
  */
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The screen of `meshctl dnssec`: for each pool its name servers, its DS records, and the next step.
+ * `meshctl dnssec`: each pool's name servers and DS records, and the next step.
  */
 #include "cli/render/dnssec.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The lines of `status` about this server as an exit.
+ * The section of `meshctl why` about this server's role as an exit.
  */
 #pragma once
 
 #include <jansson.h>
 #include <stdio.h>
 
-/* Prints the field "exit" of `status`. Prints nothing for NULL. */
+/* Prints the "exit" object from a `status` response. Prints nothing for NULL. */
 void print_exit(FILE *out, const json_t *view);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The wording of the facts (cli/facts.h). Each field of a fact is a placeholder. {steps} is a remedy that the
- * check has worked out for this machine.
+ * Message templates for facts, the results of the system checks (cli/facts.h). Every field of a fact is
+ * available as a placeholder. {steps} is a remedy that the check generated for this machine.
  */
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The wording of failures (proto/util/reason.h), and of the reasons in meshd's answers.
+ * Human-readable text for the failure codes (proto/util/reason.h) in meshd's responses.
  */
 #pragma once
 

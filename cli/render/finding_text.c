@@ -39,7 +39,7 @@ static const struct code_text details[] = {
         {"on_hold", N_("mail for the previous owner of the domain is still on hold")},
         {"too_many_domains", N_("you have too many domains there")},
 
-        /* Of the findings about canaries */
+        /* Canary failures */
         {"unreachable", N_("port 25 is not responding over the VPN")},
         {"wrong_tls_key", N_("the relay presents the wrong TLS key")},
         {"deferred", N_("the relay defers them")},
@@ -101,7 +101,10 @@ static json_t *queueing_sentence_new(const json_t *view)
 	        shortest);
 }
 
-/* Tests whether root's own checks have made `finding`. meshd can't add one: query_fetch() drops the list. */
+/*
+ * Returns true if `finding` came from meshctl's own system checks. meshd cannot forge one, because
+ * query_fetch() removes "facts" from its responses.
+ */
 static bool is_fact(const json_t *view, const json_t *finding)
 {
 	const json_t *facts = json_object_get(view, "facts");
@@ -129,7 +132,7 @@ const json_t *finding_cause(const json_t *view, const json_t *finding)
 	return NULL;
 }
 
-/* Returns a line with an A record of `host` for each address that a static MX should have. */
+/* Returns the A records that the static MX `host` should have, one indented line each. */
 static json_t *address_records_new(const json_t *view, const char *host)
 {
 	const json_t *addresses = json_object_get(view, "mx_addresses");
@@ -146,7 +149,7 @@ static json_t *address_records_new(const json_t *view, const char *host)
 	return lines;
 }
 
-/* Sets {mx} and {records}. Without a pool, our name is in the domain itself. */
+/* Sets {mx} and {records}. Without a pool, our MX host is a name under the domain itself. */
 static void set_mx_values(json_t *values, const json_t *view, const json_t *finding)
 {
 	bool has_pool = json_object_get(view, "mx") != NULL;
@@ -165,7 +168,7 @@ static void set_mx_values(json_t *values, const json_t *view, const json_t *find
 
 enum { BACKUP_PREFERENCE = 50, PREFERENCE_STEP = 10 };
 
-/* Returns the TTL of the MX records of an own domain, from the answer to `status` or to `why`. */
+/* Returns the MX TTL for a local domain, from a `status` or `why` response. */
 static long long mx_ttl_s(const json_t *view, const char *domain)
 {
 	const json_t *domains = json_object_get(view, "domains");
@@ -193,7 +196,7 @@ static void set_old_mx_values(json_t *values, const json_t *view, const json_t *
 	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
 }
 
-/* Sets {home}, which has several words: "HOST PORT", and perhaps "container". */
+/* Sets {home_host} and {home}, which is "HOST PORT" optionally followed by "container". */
 static void set_home_value(json_t *values, const json_t *view)
 {
 	const char *home = field_text(view, "home");
@@ -301,7 +304,7 @@ char *fill_template(const char *template, const json_t *values)
 		}
 	}
 	fclose(out);
-	if (length > 0 && text[length - 1] == '\n' && has_left_out) /* the last line was left out */
+	if (length > 0 && text[length - 1] == '\n' && has_left_out) /* the last line was skipped */
 		text[length - 1] = '\0';
 	return text;
 }
@@ -418,7 +421,7 @@ void finding_print_item(FILE *out, const json_t *view, const json_t *finding)
 	finding_text_free(&text);
 }
 
-/* Returns the finding's text followed by its quotation, in double quotes that nothing inside can close. */
+/* Returns the finding's text followed by `reason` in double quotes. Embedded quotes become apostrophes. */
 static json_t *text_with_quotation(const struct finding_text *text, const char *reason)
 {
 	char quoted[sizeof(struct reason_label)];

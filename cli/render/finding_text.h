@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Turns one finding (a diagnosis or a warning, as JSON) into sentences in the operator's language.
+ * Turns a finding (a diagnosis or warning, as JSON) into translated text.
  *
- * `view` is the answer to `status` or `why` that contains the finding; it has the facts about this server.
+ * `view` is the `status` or `why` response that contains the finding. It supplies details about this server.
  */
 #pragma once
 
 #include <jansson.h>
 #include <stdio.h>
 
-/* All fields are allocated and never NULL; "" means that there is none. */
+/* All fields are allocated and never NULL. An absent part is "". */
 struct finding_text {
 	char *headline;
 	char *text;
@@ -18,11 +18,13 @@ struct finding_text {
 	char *remedy;
 };
 
-/* Fills the templates of the finding's code. An unknown code yields a text that names it. */
+/* Fills in the templates for the finding's code. An unknown code gets a generic message. */
 struct finding_text finding_text_new(const json_t *view, const json_t *finding);
 void finding_text_free(struct finding_text *text);
 
-/* Translates `template` (NULL: "") and replaces each {name} by that field of `values`. The caller frees it.
+/*
+ * Translates `template` (NULL means "") and replaces each {name} with that field of `values`. The caller
+ * frees the result.
  */
 char *fill_template(const char *template, const json_t *values);
 
@@ -43,7 +45,7 @@ void finding_print_remedy(FILE *out, const json_t *view, const json_t *finding, 
 void finding_print_item(FILE *out, const json_t *view, const json_t *finding);
 
 /*
- * Adds the fields "text" (with the quotation, on one line) and "remedy" to `finding`, which may be NULL. If a
- * fact explains it, the remedy is that of the fact, and "explained_by" has its code.
+ * Adds "text" (including the evidence and impact) and "remedy" to `finding`, which may be NULL. If a fact
+ * explains the finding, uses the fact's remedy and sets "explained_by" to the fact's code.
  */
 void finding_annotate(const json_t *view, json_t *finding);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The screens that are lists: `members`, `route list`, `queue` and `log`.
+ * List output for `members`, `route list`, `queue` and `log`.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "cli/render/text.h"
 
 enum {
-	QUEUED_SHOWN_MAX = 10, /* messages of one domain at one relay */
+	QUEUED_SHOWN_MAX = 10, /* per domain and relay */
 	NAME_COLUMNS = 24,
 	SHARE_COLUMNS = 17, /* width of a message count and its percentage: "123456789  100%  " */
 };
@@ -191,7 +191,7 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 	}
 }
 
-/* Prints the heading of mail that an exit has yet to deliver. */
+/* Prints the heading for outbound mail queued at an exit. */
 static void print_outbound_heading(FILE *out, const json_t *entry)
 {
 	const json_t *relay = field_object(entry, "relay");

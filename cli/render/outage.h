@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What the relays do for us in an outage, as the screen, the alerts and the page say it. `view` is meshd's
- * answer to `status`. The sentences have only numbers, and the operator's own names for members.
+ * Sentences about mail queued at our relays during an outage, shared by `status`, alerts and the web page.
+ * `view` is meshd's `status` response. They contain no untrusted text, only numbers and the operator's own
+ * names for members.
  */
 #pragma once
 
@@ -14,14 +15,14 @@ struct outage_sentence {
 	char text[512];
 };
 
-/* Returns a sentence such as "12 messages wait at ana and rosa." */
+/* Returns a sentence such as "12 messages are waiting at ana and rosa." */
 struct outage_sentence waiting_sentence(const json_t *view);
 
-/* Returns a sentence such as "ana and rosa kept 12 messages for you.", and when the last one came. */
+/* Returns a sentence such as "ana delivered 12 queued messages, most recently 3h ago." */
 struct outage_sentence kept_sentence(const json_t *view);
 
-/* Returns the sentence that names `meshctl rescue`, if mail waits or the home's server is down. */
+/* Returns a suggestion to run `meshctl rescue` if mail is queued or the mail server is down. */
 struct outage_sentence rescue_sentence(const json_t *view);
 
-/* Prints each of the three that applies, on a line of its own. Returns false if none does. */
+/* Prints whichever of the three sentences apply. Returns false if none does. */
 bool print_outage(FILE *out, const json_t *view);

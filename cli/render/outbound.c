@@ -16,7 +16,7 @@ enum {
 	TXT_STRING_MAX = 255, /* RFC 1035 3.3 */
 };
 
-/* Appends a paragraph, and returns its lines. Takes the reference to `title`. */
+/* Appends a paragraph and returns a new reference to its lines. Steals the reference to `title`. */
 static json_t *add_paragraph(json_t *paragraphs, json_t *title, const char *state)
 {
 	json_t *lines = json_array();
@@ -26,7 +26,7 @@ static json_t *add_paragraph(json_t *paragraphs, json_t *title, const char *stat
 	return lines;
 }
 
-/* Appends a line, which quotes the reason of `quoted` unless that is NULL. Takes the reference to `text`. */
+/* Appends a line, quoting the failure reason in `quoted` (may be NULL). Steals the reference to `text`. */
 static void add_line(json_t *lines, json_t *text, const json_t *quoted)
 {
 	json_array_append_new(
@@ -175,7 +175,7 @@ static void add_report(json_t *lines, const json_t *report)
 static void add_exit(json_t *paragraphs, const json_t *exit)
 {
 	const json_t *report = field_object(exit, "report");
-	/* A probe shows only that the exit accepts mail, so a working exit gets facts but no verdict. */
+	/* A probe shows that the exit accepts mail, not that it delivers it, so only failure is labeled. */
 	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("Exit %s"), field_word(exit, "name")),
 	        field_equals(exit, "state", "broken") ? "broken" : "");
 
@@ -248,7 +248,7 @@ const char *outbound_wanted_spf(const json_t *view, const char *domain)
 	return "";
 }
 
-/* --- All of it --- */
+/* --- The whole section --- */
 
 json_t *outbound_paragraphs_new(const json_t *view)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Outbound mail, as `meshctl status` and the page word it: the server's last message, each exit, and SPF.
- * `view` is meshd's answer to `status`.
+ * Outbound mail details for `meshctl why` and the web page: recent activity, each exit, and SPF. `view` is
+ * meshd's `status` response.
  */
 #pragma once
 
@@ -9,9 +9,8 @@
 #include <stdio.h>
 
 /*
- * Returns a new array of paragraphs; an empty one if outbound mail is not set up. Each has a "title", a
- * "state" of evidence, and "lines". Each line has a "text", and a "quotation" of another party, which may be
- * "".
+ * Returns a new array of paragraphs, empty if outbound mail is not set up. Each has a "title", an evidence
+ * "state" and "lines". Each line has a "text" and an untrusted "quotation", which may be "".
  */
 json_t *outbound_paragraphs_new(const json_t *view);
 
@@ -19,10 +18,10 @@ json_t *outbound_paragraphs_new(const json_t *view);
 void print_outbound(FILE *out, const json_t *view);
 
 /*
- * Returns a new string with the line of a zone file that gives `domain` the SPF record `wanted`. Characters
- * that no SPF record has become "?".
+ * Returns a new string with the SPF record `wanted` for `domain`, in zone file syntax. Unsafe characters are
+ * replaced with "?".
  */
 json_t *spf_zone_line_new(const char *domain, const char *wanted);
 
-/* Returns the SPF record that `view` wants for an own domain, or "". */
+/* Returns the recommended SPF record for a local domain, or "". */
 const char *outbound_wanted_spf(const json_t *view, const char *domain);

@@ -34,7 +34,7 @@ const char *relay_state(const json_t *relay)
 	               : field_text(relay, "state");
 }
 
-/* Prints our own decision on a relay that fails. */
+/* For a failing relay, prints the reason and whether we withdrew it from DNS. */
 static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 {
 	const char *standing = field_text(relay, "standing");
@@ -42,9 +42,9 @@ static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 	if (standing[0] == '\0' || strcmp(standing, "good") == 0)
 		return;
 	if (strcmp(standing, "untested") == 0 && !field_flag(relay, "is_left_out"))
-		return; /* its row says so already */
+		return; /* already shown in the table */
 	fputs("  ", out);
-	if (field_equals(view, "pool", "")) /* nobody acts on the decision */
+	if (field_equals(view, "pool", "")) /* without a pool, nothing is withdrawn */
 		fprintf(out, _("Currently, %s.\n"), code_text_get(faults, standing));
 	else if (field_flag(relay, "is_left_out"))
 		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(faults, standing));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The lines of `meshctl status` about our relays: for each, whether it is in DNS, its state, its last canary
- * and its share of real mail.
+ * The relay table in `meshctl status`, and the relay details in `meshctl why`.
  */
 #pragma once
 
@@ -14,11 +13,14 @@ void print_relay_lines(FILE *out, const json_t *view);
 /* Prints "Queue lifetime: ana 30d, rosa 14d" for the relays that have reported one. */
 void print_queue_lifetimes(FILE *out, const json_t *view);
 
-/* Returns the translated text for a publisher's decision; an unknown `listing` as it is. */
+/* Describes a publisher's decision to list or omit a relay. An unknown `listing` is returned unchanged. */
 const char *listing_text(const char *listing);
 
-/* Prints the "listings" in the answer to `status` or `why`: our decisions as a publisher. */
+/* Prints which relays this publisher lists for each member, from a `status` or `why` response. */
 void print_listing_lines(FILE *out, const json_t *view);
 
-/* Returns the state to show for an entry of "relay_paths". An earlier canary proves no relay that is down. */
+/*
+ * Returns the state to show for a "relay_paths" entry. A relay that is down is "broken" even if its last
+ * canary arrived.
+ */
 const char *relay_state(const json_t *relay);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The screens of meshctl: each function turns one of meshd's answers (doc/dev/control-protocol.md) into text.
+ * Renderers: each function turns one of meshd's responses (doc/dev/control-protocol.md) into text.
  *
- * Renderers only format their input, so tests/cli/test_screens.py can check them against saved answers.
- * They do not escape control characters; the caller passes their output through print_escaped().
+ * They only format their input, so tests/cli/test_screens.py can run them on saved responses. They do not
+ * escape control characters; the caller passes their output through print_escaped().
  */
 #pragma once
 
@@ -33,16 +33,16 @@ void annotate_status(json_t *view);
 void annotate_why(json_t *view);
 
 /*
- * Returns the translated text for `cause`, the code of why the ingress itself refused a message. Returns NULL
- * for any other code; the caller then shows the mail server's reply.
+ * Describes `cause`, the ingress's own reason for rejecting a message. Returns NULL for any other code, in
+ * which case the caller shows the mail server's reply.
  */
 const char *refusal_cause_text(const char *cause);
 
 /*
- * Returns a new array of what `doctor` lists: the "facts" of a status, then those of meshd's findings that
- * need action, and that no fact explains.
+ * Returns a new array of the findings for `doctor`: the view's "facts", then meshd's findings that need
+ * action and are not explained by a fact.
  */
 json_t *doctor_findings_new(const json_t *view);
 
-/* Prints that list. */
+/* Prints the findings from doctor_findings_new(). */
 void render_doctor(FILE *out, const json_t *view);

@@ -216,7 +216,7 @@ static json_t *other_findings_new(const json_t *view)
 	return list;
 }
 
-/* Prints those that need action, or else those that are only notes. */
+/* Prints the entries of other_findings_new() whose "needs_action" flag matches. */
 static void print_other_findings(FILE *out, const json_t *view, bool needs_action)
 {
 	json_t *findings = other_findings_new(view);

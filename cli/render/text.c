@@ -156,8 +156,7 @@ void print_wrapped_with(FILE *out, int column, const char *text, const char *val
 	print_wrapped(out, column, mark != NULL ? paragraph : text);
 }
 
-/* Returns how many bytes of `text` go on a line of `width`: up to the last blank that fits, or all that fit.
- */
+/* Returns how many bytes of `text` fit on a line of `width`, breaking at a space if possible. */
 static size_t quotation_line_length(const char *text, size_t width)
 {
 	size_t length = strcspn(text, "\n");

@@ -28,10 +28,9 @@ bool field_equals(const json_t *object, const char *name, const char *value);
 json_t *field_object(const json_t *object, const char *name);
 
 /*
- * Returns `text` if it can be a name, a domain, an address, a key or an ID, or is the root "."; else "?".
- * Whatever meshd or another party has written passes this on its way into a command that the operator is told
- * to type. The result is at most one word, which is no option and no path, and means nothing to a shell or to
- * sed.
+ * Sanitizes an untrusted string for use in a command that we tell the operator to run. Returns `text` if it
+ * looks like a name, domain, address, key or ID, or is the DNS root "."; otherwise returns "?". The result is
+ * a single word that cannot be an option or a path, or inject shell or sed commands.
  */
 const char *command_word(const char *text);
 
@@ -44,12 +43,12 @@ struct label {
 };
 
 /*
- * Returns how a screen names a member. Friends have the name that the operator gave them. Anybody else
- * chose its own name and may imitate a friend, so its label adds the friend through whom we know it.
+ * Returns a member's display name. The operator names friends. Other members name themselves and could
+ * impersonate a friend, so their label includes the friend who introduced them: "paz (via ana)".
  */
 struct label member_label(const json_t *member);
 
-/* Returns "3 min ago" for an age in seconds. */
+/* Formats an age in seconds, such as "3min ago". */
 struct label ago_label(long long age_s);
 
 /* Returns "2026-12-26 07:04" in local time, or "2026-12-26 07:04:59". */
@@ -67,26 +66,25 @@ void print_wrapped(FILE *out, int column, const char *text);
 /* Like print_wrapped(), but starts at the beginning of a line. Prints nothing if `text` is empty. */
 void print_indented(FILE *out, int column, const char *text);
 
-/* Like print_wrapped(), with `value` in place of the first "%s" of `text`, if any. `text` may be untrusted.
- */
+/* Like print_wrapped(), but replaces the first "%s" in `text` with `value`. `text` may be untrusted. */
 void print_wrapped_with(FILE *out, int column, const char *text, const char *value);
 
 /*
- * Prints text that another party wrote, indented by `column`. Every line begins with "> " and none is wider
- * than the screen, so that no part of it can pass for our own words.
+ * Prints untrusted text, indented by `column`. Every line starts with "> " and fits the screen, so that no
+ * part of it can be mistaken for our own output.
  */
 void print_quotation(FILE *out, int column, const char *text);
 
 /* Prints `text`, padded to `columns` with at least one space. printf() would count bytes, not characters. */
 void print_cell(FILE *out, const char *text, int columns);
 
-/* Returns the STYLE_ of output.h for the state of a server, domain or stage. An unknown one is not green. */
+/* Returns the STYLE_ color (output.h) for a server, domain or stage state. Unknown states are yellow. */
 const char *state_style(const char *state);
 
-/* Returns the translated word for the state "proven", "untested" or "broken"; any other state as it is. */
+/* Returns "OK", "untested" or "failing", translated, for an evidence state. Other states are unchanged. */
 const char *evidence_word(const char *state);
 
-/* One entry of a table that has a text for each code of a JSON field. The table ends with a NULL code. */
+/* Maps a JSON code to a message. Tables of these end with a NULL code. */
 struct code_text {
 	const char *code;
 	const char *text; /* untranslated */

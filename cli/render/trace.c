@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl trace`: for each message when it came, from whom, through which relay, and with which reply.
+ * `meshctl trace`: each message's time, sender, relay and outcome.
  */
 #include <string.h>
 
@@ -38,7 +38,7 @@ static const struct code_text unanswered_texts[] = {
         {NULL, NULL},
 };
 
-/* Prints the text that `table` has for the field "state" of `object`, with its field "relay" for the %s. */
+/* Looks up the object's "state" in `table` and prints the message, with its "relay" in place of %s. */
 static void print_state(FILE *out, int column, const struct code_text *table, const json_t *object)
 {
 	const char *text = code_text_get(table, field_text(object, "state"));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The wording of the warnings, by their subject.
+ * Message templates for warnings, grouped by subject.
  */
 #include <stddef.h>
 

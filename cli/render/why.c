@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl why DOMAIN`: all stages of an own domain, or why this relay accepts or defers another's.
+ * `meshctl why DOMAIN`: the state of each delivery stage for a local domain, or why this relay accepts or
+ * defers mail for another member's domain.
  */
 #include <string.h>
 
@@ -82,7 +83,7 @@ static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
 	fprintf(out, _("  First noticed %s.\n"), ago_label(field_integer(diagnosis, "age_s")).text);
 }
 
-/* Says what the operator would give up with the MX that senders prefer to the relays. */
+/* Explains the consequences of deleting the MX record that senders try before the relays. */
 static void print_old_mx(FILE *out, const json_t *own)
 {
 	if (!field_equals(own, "state", "proven") || field_text(own, "preferred_mx")[0] == '\0')
