@@ -163,7 +163,7 @@ static bool has_item(const json_t *list, const json_t *wanted)
  * Prints the description of each test that is in `tests` but no longer in `others`. This progress report goes
  * to stderr, since stdout is for the result only.
  */
-static void print_ended_tests(const struct cli *cli, const json_t *tests, const json_t *others)
+static void print_finished_tests(const struct cli *cli, const json_t *tests, const json_t *others)
 {
 	for (size_t i = 0; i < json_array_size(tests) && !cli->is_json; i++) {
 		const json_t *test = json_array_get(tests, i);
@@ -192,7 +192,7 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 		nanosleep(&(struct timespec){.tv_nsec = CHECK_POLL_MS * 1000000L}, NULL);
 		status = query_fetch(cli, "status", 0, NULL, view);
 		if (status == EXIT_OK)
-			print_ended_tests(cli, pending_tests(before), pending_tests(*view));
+			print_finished_tests(cli, pending_tests(before), pending_tests(*view));
 		json_decref(before);
 		if (status != EXIT_OK)
 			return status;

@@ -16,11 +16,11 @@
 /* --- Removing untrusted text --- */
 
 enum origin {
-	ORIGIN_FOREIGN,
-	ORIGIN_OURS,   /* a code, address, key or local setting */
-	ORIGIN_MEMBER, /* a member's name; self-chosen, and so untrusted, if it has a "sponsor" */
-	ORIGIN_DOMAIN, /* one of the operator's domains, or one that another member claims */
-	ORIGIN_DNS,    /* a host name from the operator's zone, or from the pool's parent; not validated */
+	ORIGIN_UNTRUSTED,
+	ORIGIN_TRUSTED, /* a code, address, key or local setting */
+	ORIGIN_MEMBER,  /* a member's name; self-chosen, and so untrusted, if it has a "sponsor" */
+	ORIGIN_DOMAIN,  /* one of the operator's domains, or one that another member claims */
+	ORIGIN_DNS,     /* a host name from the operator's zone, or from the pool's parent; not validated */
 };
 
 static enum origin origin_of(const char *field)
@@ -29,38 +29,38 @@ static enum origin origin_of(const char *field)
 		const char *field;
 		enum origin origin;
 	} origins[] = {
-	        {"address", ORIGIN_OURS},
-	        {"code", ORIGIN_OURS},
-	        {"config_error", ORIGIN_OURS},
-	        {"detail", ORIGIN_OURS},
+	        {"address", ORIGIN_TRUSTED},
+	        {"code", ORIGIN_TRUSTED},
+	        {"config_error", ORIGIN_TRUSTED},
+	        {"detail", ORIGIN_TRUSTED},
 	        {"domain", ORIGIN_DOMAIN},
-	        {"failure", ORIGIN_OURS},
+	        {"failure", ORIGIN_TRUSTED},
 	        {"handle", ORIGIN_MEMBER},
-	        {"home", ORIGIN_OURS},
+	        {"home", ORIGIN_TRUSTED},
 	        {"host", ORIGIN_DNS},
-	        {"key", ORIGIN_OURS},
-	        {"mta", ORIGIN_OURS},
-	        {"mx", ORIGIN_OURS},
-	        {"mx_addresses", ORIGIN_OURS},
-	        {"mx_label", ORIGIN_OURS},
+	        {"key", ORIGIN_TRUSTED},
+	        {"mta", ORIGIN_TRUSTED},
+	        {"mx", ORIGIN_TRUSTED},
+	        {"mx_addresses", ORIGIN_TRUSTED},
+	        {"mx_label", ORIGIN_TRUSTED},
 	        {"name", ORIGIN_MEMBER},
-	        {"net", ORIGIN_OURS},
-	        {"pool", ORIGIN_OURS},
-	        {"public_address", ORIGIN_OURS},
-	        {"sponsor", ORIGIN_OURS},
-	        {"state", ORIGIN_OURS},
-	        {"vpn", ORIGIN_OURS},
-	        {"vpn_address", ORIGIN_OURS},
+	        {"net", ORIGIN_TRUSTED},
+	        {"pool", ORIGIN_TRUSTED},
+	        {"public_address", ORIGIN_TRUSTED},
+	        {"sponsor", ORIGIN_TRUSTED},
+	        {"state", ORIGIN_TRUSTED},
+	        {"vpn", ORIGIN_TRUSTED},
+	        {"vpn_address", ORIGIN_TRUSTED},
 	};
 
 	for (size_t i = 0; i < ARRAY_COUNT(origins); i++) {
 		if (strcmp(origins[i].field, field) == 0)
 			return origins[i].origin;
 	}
-	return ORIGIN_FOREIGN;
+	return ORIGIN_UNTRUSTED;
 }
 
-static const json_t *find_own_domain(const json_t *status, const char *name)
+static const json_t *find_local_domain(const json_t *status, const char *name)
 {
 	const json_t *domains = json_object_get(status, "domains");
 
@@ -77,19 +77,19 @@ static json_t *safe_text(const json_t *status, const json_t *object, const char 
 	const char *text = field_text(object, field);
 
 	switch (origin_of(field)) {
-	case ORIGIN_OURS:
+	case ORIGIN_TRUSTED:
 		return json_string(text);
 	case ORIGIN_MEMBER:
 		if (json_object_get(object, "sponsor") == NULL)
 			return json_string(text);
 		return json_sprintf("%.*s", KEY_POOL_LENGTH, field_text(object, "key"));
 	case ORIGIN_DOMAIN:
-		return json_string(find_own_domain(status, text) != NULL ? text : "?");
+		return json_string(find_local_domain(status, text) != NULL ? text : "?");
 	case ORIGIN_DNS:
 		if (strcmp(text, ".") == 0) /* a null MX */
 			return json_string(text);
 		return json_string(domain_check(text, strlen(text)) == RESULT_OK ? text : "?");
-	case ORIGIN_FOREIGN:
+	case ORIGIN_UNTRUSTED:
 		break;
 	}
 	return NULL;
@@ -113,7 +113,7 @@ static json_t *safe_copy(const json_t *status, json_t *value)
 	json_object_foreach(value, field, part) {
 		if (json_is_string(part))
 			json_object_set_new(copy, field, safe_text(status, value, field));
-		else if (origin_of(field) == ORIGIN_OURS)
+		else if (origin_of(field) == ORIGIN_TRUSTED)
 			json_object_set(copy, field, part);
 		else
 			json_object_set_new(copy, field, safe_copy(status, part));
@@ -152,7 +152,7 @@ static json_t *find_diagnosis(const json_t *view, const char *subject)
 }
 
 /* Returns a new array of the subjects' findings: first the diagnoses, one of each code, then the warnings. */
-static json_t *findings_of(const json_t *view, unsigned count, char *const *subjects)
+static json_t *findings_for_subjects(const json_t *view, unsigned count, char *const *subjects)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
 	json_t *findings = json_array();
@@ -177,7 +177,7 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 	json_t *view = json_is_object(status) ? safe_copy(status, status) : json_object();
 
 	json_object_set_new(view, "kind", json_string(kind));
-	json_object_set_new(view, "findings", findings_of(view, count, subjects));
+	json_object_set_new(view, "findings", findings_for_subjects(view, count, subjects));
 	return view;
 }
 

@@ -469,9 +469,9 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl setup publisher\n"
                              "If the name servers for {parent} are down too, tell that domain's owner."),
-                .own_remedy = N_("Set up your name server again:\n"
-                                 "  meshctl setup publisher\n"
-                                 "If the name servers for {parent} are down too, tell that domain's owner."),
+                .self_remedy = N_("Set up your name server again:\n"
+                                  "  meshctl setup publisher\n"
+                                  "If the name servers for {parent} are down too, tell that domain's owner."),
                 .unknown_member = N_("each publisher"),
         },
         {
@@ -515,11 +515,12 @@ const struct message_template diagnosis_templates[] = {
                              "If no member runs that server, check the pool setting. It must be a dedicated "
                              "zone that only meshd manages.\n"
                              "Until this is fixed, use your old MX host instead of {mx}."),
-                .removal = N_("Ask the operator of {host} to run:\n"
-                              "  {remote}meshctl doctor\n"
-                              "If that doesn't help, ask the owner of {parent} to delete this DNS record:\n"
-                              "  {pool}. NS {host}.\n"
-                              "Until this is fixed, use your old MX host instead of {mx}."),
+                .removal_remedy =
+                        N_("Ask the operator of {host} to run:\n"
+                           "  {remote}meshctl doctor\n"
+                           "If that doesn't help, ask the owner of {parent} to delete this DNS record:\n"
+                           "  {pool}. NS {host}.\n"
+                           "Until this is fixed, use your old MX host instead of {mx}."),
         },
         {
                 .code = "ns_misleads",
@@ -562,12 +563,12 @@ const struct message_template diagnosis_templates[] = {
                              "{records}  {domain}. MX {backup} {mx}.\n"
                              "Then check again:\n"
                              "  meshctl check"),
-                .removal = N_("In the DNS zone for {domain}, delete this record:\n"
-                              "  MX {preference} {host}\n"
-                              "Add the following in its place:\n"
-                              "{records}  {domain}. MX {backup} {mx}.\n"
-                              "Then check again:\n"
-                              "  meshctl check"),
+                .removal_remedy = N_("In the DNS zone for {domain}, delete this record:\n"
+                                     "  MX {preference} {host}\n"
+                                     "Add the following in its place:\n"
+                                     "{records}  {domain}. MX {backup} {mx}.\n"
+                                     "Then check again:\n"
+                                     "  meshctl check"),
         },
         {
                 .code = "mx_elsewhere",
@@ -770,10 +771,10 @@ const struct message_template diagnosis_templates[] = {
                              "If it is another server, ask its operator whether it forwards your mail. Drop "
                              "its MX record only if you no longer use it, and keep your mailboxes there "
                              "until the record has expired from caches (TTL: {ttl})."),
-                .removal = N_("If it is a typo, delete this record from the DNS zone for {domain}:\n"
-                              "  MX {preference} {host}\n"
-                              "Then check again:\n"
-                              "  meshctl check"),
+                .removal_remedy = N_("If it is a typo, delete this record from the DNS zone for {domain}:\n"
+                                     "  MX {preference} {host}\n"
+                                     "Then check again:\n"
+                                     "  meshctl check"),
         },
         {
                 .code = "mx_host_untested",
@@ -809,11 +810,11 @@ const struct message_template diagnosis_templates[] = {
                              "you entered by hand are never withdrawn."),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl status"),
-                .removal = N_("Ask {member} to run:\n"
-                              "  {remote}meshctl status\n"
-                              "If the problem does not get fixed, stop using that relay:\n"
-                              "  meshctl friend deny {handle}"),
-                .own_remedy = own_relay_remedy,
+                .removal_remedy = N_("Ask {member} to run:\n"
+                                     "  {remote}meshctl status\n"
+                                     "If the problem does not get fixed, stop using that relay:\n"
+                                     "  meshctl friend deny {handle}"),
+                .self_remedy = local_relay_remedy,
         },
         {
                 .code = "relay_fails",
@@ -852,11 +853,12 @@ const struct message_template diagnosis_templates[] = {
                            "on too few relays."),
                 .remedy = N_("That server's publisher can see the reason for each relay by running:\n"
                              "  {remote}meshctl why {domain}"),
-                .removal = N_("That server's publisher can see the reason for each relay by running:\n"
-                              "  {remote}meshctl why {domain}\n"
-                              "If that shows your relays as listed, ask the owner of {parent} to delete this "
-                              "DNS record:\n"
-                              "  {pool}. NS {host}."),
+                .removal_remedy =
+                        N_("That server's publisher can see the reason for each relay by running:\n"
+                           "  {remote}meshctl why {domain}\n"
+                           "If that shows your relays as listed, ask the owner of {parent} to delete this "
+                           "DNS record:\n"
+                           "  {pool}. NS {host}."),
         },
         {
                 .code = "relay_unreached",
@@ -872,10 +874,10 @@ const struct message_template diagnosis_templates[] = {
                              "  {remote}meshctl doctor\n"
                              "If it arrives through another MX host, allow outgoing connections to port 25 "
                              "on this machine."),
-                .own_remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
-                                 "Then check again:\n"
-                                 "  meshctl check\n"
-                                 "If it doesn't arrive, open port 25 in your firewall and router."),
+                .self_remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
+                                  "Then check again:\n"
+                                  "  meshctl check\n"
+                                  "If it doesn't arrive, open port 25 in your firewall and router."),
         },
         {
                 .code = "relay_unreachable",
@@ -884,8 +886,8 @@ const struct message_template diagnosis_templates[] = {
                 .quote = N_("The test failed with:"),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl doctor"),
-                .own_remedy = N_("To find the cause, run:\n"
-                                 "  meshctl doctor"),
+                .self_remedy = N_("To find the cause, run:\n"
+                                  "  meshctl doctor"),
         },
         {
                 .code = "relay_wrong_host",
@@ -895,8 +897,8 @@ const struct message_template diagnosis_templates[] = {
                 .quote = N_("That server replied:"),
                 .remedy = N_("Ask {member} to set the correct address:\n"
                              "  {remote}meshctl config set public_address ADDRESS"),
-                .own_remedy = N_("Set the correct address:\n"
-                                 "  meshctl config set public_address ADDRESS"),
+                .self_remedy = N_("Set the correct address:\n"
+                                  "  meshctl config set public_address ADDRESS"),
         },
         {
                 .code = "relay_not_accepting",
@@ -906,8 +908,8 @@ const struct message_template diagnosis_templates[] = {
                              "  meshctl check\n"
                              "If the problem persists, ask {member} to run:\n"
                              "  {remote}meshctl why {domain}"),
-                .own_remedy = N_("Check again:\n"
-                                 "  meshctl check {domain}"),
+                .self_remedy = N_("Check again:\n"
+                                  "  meshctl check {domain}"),
         },
         {
                 .code = "quota_used_up",
@@ -918,10 +920,10 @@ const struct message_template diagnosis_templates[] = {
                              "  meshctl queue\n"
                              "If you need a larger quota, ask {member} to follow the instructions from:\n"
                              "  {remote}meshctl status"),
-                .own_remedy = N_("To see why the mail is not being delivered, run:\n"
-                                 "  meshctl queue\n"
-                                 "If you have the disk space, raise the quota:\n"
-                                 "  meshctl config set queue_quota MESSAGES MIB {handle}"),
+                .self_remedy = N_("To see why the mail is not being delivered, run:\n"
+                                  "  meshctl queue\n"
+                                  "If you have the disk space, raise the quota:\n"
+                                  "  meshctl config set queue_quota MESSAGES MIB {handle}"),
         },
 
         /* Diagnoses for STAGE_HOME */
@@ -938,8 +940,8 @@ const struct message_template diagnosis_templates[] = {
                            "  nft list ruleset\n"
                            "If you find nothing wrong, ask {member} to run:\n"
                            "  {remote}meshctl doctor"),
-                .own_remedy = N_("Restart the ingress and the relay:\n"
-                                 "  meshctl service restart ingress relay"),
+                .self_remedy = N_("Restart the ingress and the relay:\n"
+                                  "  meshctl service restart ingress relay"),
         },
 
         {.code = NULL},

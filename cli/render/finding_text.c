@@ -282,7 +282,7 @@ char *fill_template(const char *template, const json_t *values)
 	const char *rest = template != NULL ? _(template) : "";
 	char *text = NULL;
 	size_t length = 0;
-	bool has_left_out = false;
+	bool has_skipped_line = false;
 	FILE *out = open_memstream(&text, &length);
 
 	MEMORY(out != NULL);
@@ -298,13 +298,13 @@ char *fill_template(const char *template, const json_t *values)
 		fputs(field_text(values, name), out);
 		rest = end + 1;
 		if (json_is_false(json_object_get(values, name))) {
-			has_left_out = true;
+			has_skipped_line = true;
 			rest += strcspn(rest, "\n");
 			rest += *rest == '\n';
 		}
 	}
 	fclose(out);
-	if (length > 0 && text[length - 1] == '\n' && has_left_out) /* the last line was skipped */
+	if (length > 0 && text[length - 1] == '\n' && has_skipped_line) /* the last line was skipped */
 		text[length - 1] = '\0';
 	return text;
 }
@@ -335,12 +335,13 @@ static char *fill_remedy(const char *template, const json_t *values)
 	return introduced;
 }
 
-static const char *remedy_of(const struct message_template *template, const json_t *finding)
+static const char *select_remedy(const struct message_template *template, const json_t *finding)
 {
-	if (template->own_remedy != NULL && field_flag(field_object(finding, "member"), "is_self"))
-		return template->own_remedy;
-	return template->removal != NULL && field_flag(finding, "is_removable") ? template->removal
-	                                                                        : template->remedy;
+	if (template->self_remedy != NULL && field_flag(field_object(finding, "member"), "is_self"))
+		return template->self_remedy;
+	return template->removal_remedy != NULL && field_flag(finding, "is_removable")
+	               ? template->removal_remedy
+	               : template->remedy;
 }
 
 struct finding_text finding_text_new(const json_t *view, const json_t *finding)
@@ -362,7 +363,7 @@ struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 	text.text = fill_text(template, finding, values);
 	text.quote = fill_template(has_reason ? template->quote : NULL, values);
 	text.impact = fill_template(template->impact, values);
-	text.remedy = fill_remedy(remedy_of(template, finding), values);
+	text.remedy = fill_remedy(select_remedy(template, finding), values);
 	json_decref(values);
 	return text;
 }

@@ -126,7 +126,7 @@ static void print_publishers(FILE *out, const json_t *members)
 
 void render_members(FILE *out, const json_t *view)
 {
-	bool has_own_domains = false;
+	bool has_local_domains = false;
 	double total = 0;
 
 	for (size_t i = 0; i < json_array_size(view); i++) {
@@ -134,13 +134,13 @@ void render_members(FILE *out, const json_t *view)
 
 		total += (double)field_integer(member, "delivered_messages");
 		if (field_flag(member, "is_self"))
-			has_own_domains = json_array_size(json_object_get(member, "domains")) > 0;
+			has_local_domains = json_array_size(json_object_get(member, "domains")) > 0;
 	}
 	if (total > 0)
 		fprintf(out, "%*s %s\n", NAME_COLUMNS, "", _("relayed to you"));
 	for (size_t i = 0; i < json_array_size(view); i++)
 		print_member(out, json_array_get(view, i), total);
-	if (has_own_domains)
+	if (has_local_domains)
 		print_publishers(out, view);
 }
 

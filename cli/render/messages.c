@@ -31,8 +31,8 @@ struct message_template message_template_find(const char *code, const char *deta
 		return template;
 	template = special != NULL ? *special : *general;
 	template.remedy = general->remedy;
-	template.removal = general->removal;
-	template.own_remedy = general->own_remedy;
+	template.removal_remedy = general->removal_remedy;
+	template.self_remedy = general->self_remedy;
 	template.unknown_member = general->unknown_member;
 	return template;
 }

@@ -57,13 +57,13 @@ struct message_template {
 	/* Sentences, with commands and records on indented lines. NULL if the operator can only wait. */
 	const char *remedy;
 	/* Replaces the remedy if the finding has "is_removable", meaning that deletion is safe to advise. */
-	const char *removal;
-	const char *own_remedy;     /* replaces the remedy if {member} is this server; or NULL */
+	const char *removal_remedy;
+	const char *self_remedy;    /* replaces the remedy if {member} is this server; or NULL */
 	const char *unknown_member; /* fallback for {member}; NULL means "a friend" */
 };
 
 /* The remedy for any problem with the local relay. */
-extern const char own_relay_remedy[];
+extern const char local_relay_remedy[];
 
 /* Defined in *_messages.c. Each table ends with a NULL code. */
 extern const struct message_template diagnosis_templates[], warning_templates[], fact_templates[];

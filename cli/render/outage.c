@@ -44,7 +44,7 @@ struct outage_sentence waiting_sentence(const json_t *view)
 	return sentence;
 }
 
-struct outage_sentence kept_sentence(const json_t *view)
+struct outage_sentence backlog_sentence(const json_t *view)
 {
 	const json_t *kept = field_object(view, "kept");
 	long long count = field_integer(kept, "messages");
@@ -76,7 +76,7 @@ struct outage_sentence rescue_sentence(const json_t *view)
 bool print_outage(FILE *out, const json_t *view)
 {
 	const struct outage_sentence sentences[] = {
-	        waiting_sentence(view), rescue_sentence(view), kept_sentence(view)};
+	        waiting_sentence(view), rescue_sentence(view), backlog_sentence(view)};
 	bool has_any = false;
 
 	for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {

@@ -19,7 +19,7 @@ struct outage_sentence {
 struct outage_sentence waiting_sentence(const json_t *view);
 
 /* Returns a sentence such as "ana delivered 12 queued messages, most recently 3h ago." */
-struct outage_sentence kept_sentence(const json_t *view);
+struct outage_sentence backlog_sentence(const json_t *view);
 
 /* Returns a suggestion to run `meshctl rescue` if mail is queued or the mail server is down. */
 struct outage_sentence rescue_sentence(const json_t *view);

@@ -110,7 +110,7 @@ static void add_server(json_t *paragraphs, const json_t *outbound)
 
 /* --- An exit --- */
 
-static void add_answers(json_t *lines, const json_t *exit)
+static void add_exit_replies(json_t *lines, const json_t *exit)
 {
 	const json_t *probe = field_object(exit, "probe"), *message = field_object(exit, "last_message");
 
@@ -125,7 +125,7 @@ static void add_answers(json_t *lines, const json_t *exit)
 		        message);
 }
 
-static void add_names(json_t *lines, const json_t *report)
+static void add_ptr_and_helo(json_t *lines, const json_t *report)
 {
 	const char *address = field_word(report, "address"), *ptr = field_word(report, "ptr");
 	json_t *text;
@@ -156,7 +156,7 @@ static void add_report(json_t *lines, const json_t *report)
 		add_sentence(lines, _("Outgoing port 25 is blocked."));
 	else if (!field_equals(report, "port", "open"))
 		add_sentence(lines, _("Outgoing port 25 will be tested when you send your first message."));
-	add_names(lines, report);
+	add_ptr_and_helo(lines, report);
 	add_line(lines,
 	        json_sprintf(_("You have used %lld of %lld recipients per day."),
 	                field_integer(report, "used"), field_integer(report, "limit")),
@@ -179,7 +179,7 @@ static void add_exit(json_t *paragraphs, const json_t *exit)
 	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("Exit %s"), field_word(exit, "name")),
 	        field_equals(exit, "state", "broken") ? "broken" : "");
 
-	add_answers(lines, exit);
+	add_exit_replies(lines, exit);
 	if (report != NULL)
 		add_report(lines, report);
 	json_decref(lines);
@@ -189,7 +189,7 @@ static void add_exit(json_t *paragraphs, const json_t *exit)
 
 static void add_spf(json_t *paragraphs, const json_t *records)
 {
-	json_t *faults = json_array(), *lines;
+	json_t *problems = json_array(), *lines;
 	const char *state = "proven";
 
 	for (size_t i = 0; i < json_array_size(records); i++) {
@@ -198,19 +198,19 @@ static void add_spf(json_t *paragraphs, const json_t *records)
 
 		if (field_equals(record, "state", "broken")) {
 			state = "broken";
-			add_line(faults, json_sprintf(_("The record for %s is missing an exit."), domain),
+			add_line(problems, json_sprintf(_("The record for %s is missing an exit."), domain),
 			        NULL);
 		} else if (!field_equals(record, "state", "proven")) {
 			state = strcmp(state, "broken") == 0 ? state : "untested";
-			add_line(faults, json_sprintf(_("The record for %s has not been checked."), domain),
+			add_line(problems, json_sprintf(_("The record for %s has not been checked."), domain),
 			        record);
 		}
 	}
 	lines = add_paragraph(paragraphs, json_string("SPF"), state);
-	json_array_extend(lines, faults);
-	if (json_array_size(faults) == 0)
+	json_array_extend(lines, problems);
+	if (json_array_size(problems) == 0)
 		add_sentence(lines, _("All of your domains list all of your exits."));
-	json_decref(faults);
+	json_decref(problems);
 	json_decref(lines);
 }
 

@@ -15,7 +15,7 @@ struct row {
 };
 
 /* Why we count a relay as failing, by its status (proto/membership/relay_decision.h). */
-static const struct code_text faults[] = {
+static const struct code_text problems[] = {
         {"not_serving", N_("it has not agreed to relay for you yet")},
         {"draining", N_("it is draining")},
         {"no_session", N_("it is not connected")},
@@ -35,7 +35,7 @@ const char *relay_state(const json_t *relay)
 }
 
 /* For a failing relay, prints the reason and whether we withdrew it from DNS. */
-static void print_decision(FILE *out, const json_t *view, const json_t *relay)
+static void print_withdrawal_note(FILE *out, const json_t *view, const json_t *relay)
 {
 	const char *standing = field_text(relay, "standing");
 
@@ -45,12 +45,12 @@ static void print_decision(FILE *out, const json_t *view, const json_t *relay)
 		return; /* already shown in the table */
 	fputs("  ", out);
 	if (field_equals(view, "pool", "")) /* without a pool, nothing is withdrawn */
-		fprintf(out, _("Currently, %s.\n"), code_text_get(faults, standing));
+		fprintf(out, _("Currently, %s.\n"), code_text_get(problems, standing));
 	else if (field_flag(relay, "is_left_out"))
-		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(faults, standing));
+		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(problems, standing));
 	else
 		fprintf(out, _("Still in DNS because most of your relays are failing, but\n  %s.\n"),
-		        code_text_get(faults, standing));
+		        code_text_get(problems, standing));
 }
 
 static void set_cell(struct row *row, int column, const char *text)
@@ -150,7 +150,7 @@ void print_relay_lines(FILE *out, const json_t *view)
 		const json_t *relay = json_array_get(relays, i);
 
 		print_row(out, widths, relay_row(view, relay, total));
-		print_decision(out, view, relay);
+		print_withdrawal_note(out, view, relay);
 		if (json_object_get(relay, "outside_mail_age_s") != NULL)
 			fprintf(out,
 			        _("  No member can test its port 25, but it received outside mail %s.\n"),

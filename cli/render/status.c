@@ -61,7 +61,7 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 /* --- doctor --- */
 
 /* Returns a new array of the diagnoses of the view's domains, then its warnings. */
-static json_t *findings_of_meshd(const json_t *view)
+static json_t *meshd_findings_new(const json_t *view)
 {
 	const json_t *domains = json_object_get(view, "domains");
 	json_t *findings = json_array();
@@ -85,7 +85,7 @@ static void append_facts(json_t *list, const json_t *view, bool is_not_run)
 
 json_t *doctor_findings_new(const json_t *view)
 {
-	json_t *list = json_array(), *findings = findings_of_meshd(view);
+	json_t *list = json_array(), *findings = meshd_findings_new(view);
 
 	append_facts(list, view, false);
 	for (size_t i = 0; i < json_array_size(findings); i++) {
@@ -197,7 +197,7 @@ static void print_other_diagnoses(FILE *out, const json_t *view)
 static json_t *other_findings_new(const json_t *view)
 {
 	const json_t *facts = json_object_get(view, "facts"), *warnings = json_object_get(view, "warnings");
-	json_t *list = json_array(), *findings = findings_of_meshd(view);
+	json_t *list = json_array(), *findings = meshd_findings_new(view);
 
 	for (size_t i = 0; i < json_array_size(facts); i++) {
 		json_t *fact = json_array_get(facts, i);
@@ -362,7 +362,7 @@ void render_status_details(FILE *out, const json_t *view)
 
 void annotate_status(json_t *view)
 {
-	json_t *findings = findings_of_meshd(view);
+	json_t *findings = meshd_findings_new(view);
 
 	json_object_set_new(view, "headline", status_headline_new(view));
 	json_array_append(findings, field_object(view, "cause"));

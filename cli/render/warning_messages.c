@@ -7,11 +7,11 @@
 #include "cli/i18n.h"
 #include "cli/render/messages.h"
 
-const char own_relay_remedy[] = N_("Restart the relay:\n"
-                                   "  meshctl service restart relay\n"
-                                   "If that doesn't help, look for the cause:\n"
-                                   "  meshctl service log relay\n"
-                                   "  meshctl doctor");
+const char local_relay_remedy[] = N_("Restart the relay:\n"
+                                     "  meshctl service restart relay\n"
+                                     "If that doesn't help, look for the cause:\n"
+                                     "  meshctl service log relay\n"
+                                     "  meshctl doctor");
 
 const struct message_template warning_templates[] = {
 
@@ -300,7 +300,7 @@ const struct message_template warning_templates[] = {
                 .text = N_("Your relay is not responding on port 25."),
                 .quote = N_("The error was:"),
                 .impact = N_("Senders will use another relay or retry later."),
-                .remedy = own_relay_remedy,
+                .remedy = local_relay_remedy,
         },
         {
                 .code = "relay_mta_down",
@@ -384,7 +384,7 @@ const struct message_template warning_templates[] = {
                 .quote = N_("The error was:"),
                 .impact = N_("If a friend's server is down, the relay may defer their mail instead of "
                              "queuing it."),
-                .remedy = own_relay_remedy,
+                .remedy = local_relay_remedy,
         },
         {
                 .code = "state_not_writable",
@@ -512,8 +512,8 @@ const struct message_template warning_templates[] = {
                              "  {remote}meshctl setup publisher\n"
                              "Yours is the only working name server. Keep it and its NS record until there "
                              "is another."),
-                .removal = N_("Ask the owner of {parent} to delete this DNS record:\n"
-                              "  {pool}. NS {host}."),
+                .removal_remedy = N_("Ask the owner of {parent} to delete this DNS record:\n"
+                                     "  {pool}. NS {host}."),
         },
         {
                 .code = "publisher_reaches_nobody",
@@ -579,12 +579,12 @@ const struct message_template warning_templates[] = {
                            "of them don't try another server."),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl doctor"),
-                .removal = N_("Ask the owner of {parent} to delete this DNS record:\n"
-                              "  {pool}. NS {host}."),
-                .own_remedy = N_("{if keep}To find the cause, run:\n"
-                                 "{if keep}  meshctl doctor\n"
-                                 "{if removable}Ask the owner of {parent} to delete this DNS record:\n"
-                                 "{if removable}  {pool}. NS {host}."),
+                .removal_remedy = N_("Ask the owner of {parent} to delete this DNS record:\n"
+                                     "  {pool}. NS {host}."),
+                .self_remedy = N_("{if keep}To find the cause, run:\n"
+                                  "{if keep}  meshctl doctor\n"
+                                  "{if removable}Ask the owner of {parent} to delete this DNS record:\n"
+                                  "{if removable}  {pool}. NS {host}."),
                 .unknown_member = N_("its operator"),
         },
         {
@@ -696,11 +696,11 @@ const struct message_template warning_templates[] = {
                 .impact = N_("It will be restored automatically once a test message arrives."),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl status"),
-                .removal = N_("Ask {member} to run:\n"
-                              "  {remote}meshctl status\n"
-                              "If that relay is gone for good, run:\n"
-                              "  meshctl friend deny {handle}"),
-                .own_remedy = own_relay_remedy,
+                .removal_remedy = N_("Ask {member} to run:\n"
+                                     "  {remote}meshctl status\n"
+                                     "If that relay is gone for good, run:\n"
+                                     "  meshctl friend deny {handle}"),
+                .self_remedy = local_relay_remedy,
         },
         {
                 .code = "relay_withdrawn",
@@ -719,8 +719,8 @@ const struct message_template warning_templates[] = {
                 .text = N_("{member} reports that messages for {domain} are on hold in its queue."),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl queue release {domain}"),
-                .own_remedy = N_("To release them, run:\n"
-                                 "  meshctl queue release {domain}"),
+                .self_remedy = N_("To release them, run:\n"
+                                  "  meshctl queue release {domain}"),
         },
         {
                 .code = "queued_mail_lost",
@@ -749,10 +749,10 @@ const struct message_template warning_templates[] = {
                              "{if no_detail}  meshctl config set queue_lifetime 100\n"
                              "Contact {member}, who can save copies of the mail by running:\n"
                              "  {remote}meshctl rescue FILE Maildir"),
-                .own_remedy = N_("{if no_detail}To keep queued mail for 100 days, run:\n"
-                                 "{if no_detail}  meshctl config set queue_lifetime 100\n"
-                                 "To save copies of the mail, run:\n"
-                                 "  meshctl rescue Maildir"),
+                .self_remedy = N_("{if no_detail}To keep queued mail for 100 days, run:\n"
+                                  "{if no_detail}  meshctl config set queue_lifetime 100\n"
+                                  "To save copies of the mail, run:\n"
+                                  "  meshctl rescue Maildir"),
         },
         {
                 .code = "mail_expired",
@@ -761,9 +761,9 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
                              "To keep mail longer in future outages, ask {member} to run:\n"
                              "  {remote}meshctl config set queue_lifetime 100"),
-                .own_remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
-                                 "To keep queued mail for 100 days, run:\n"
-                                 "  meshctl config set queue_lifetime 100"),
+                .self_remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
+                                  "To keep queued mail for 100 days, run:\n"
+                                  "  meshctl config set queue_lifetime 100"),
         },
         {
                 .code = "friend_mail_expired",

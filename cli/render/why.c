@@ -62,7 +62,7 @@ static void print_state(FILE *out, const json_t *stage)
 	        STAGE_COLUMN - text_width(state, strlen(state)), "");
 }
 
-static void print_own_domain(FILE *out, const json_t *view, const json_t *own)
+static void print_local_domain(FILE *out, const json_t *view, const json_t *own)
 {
 	const json_t *stages = json_object_get(own, "stages");
 	const json_t *diagnosis = field_object(own, "diagnosis");
@@ -145,7 +145,7 @@ void render_why(FILE *out, const json_t *view)
 	const char *route_state = field_text(view, "route_state");
 
 	if (own != NULL)
-		print_own_domain(out, view, own);
+		print_local_domain(out, view, own);
 	else
 		print_relayed_domain(out, view);
 	if (route_state[0] != '\0')

@@ -58,7 +58,7 @@ static void write_header(FILE *out, const json_t *status)
 
 static void write_outage(FILE *out, const json_t *status)
 {
-	const struct outage_sentence waiting = waiting_sentence(status), kept = kept_sentence(status);
+	const struct outage_sentence waiting = waiting_sentence(status), kept = backlog_sentence(status);
 	const struct outage_sentence rescue = rescue_sentence(status);
 
 	if (rescue.text[0] != '\0' || kept.text[0] != '\0')
