@@ -19,7 +19,7 @@
 
 /* Texts for the "detail" codes of findings. A rare code that has no text here is printed as it is. */
 static const struct code_text details[] = {
-        /* Of relay_not_connected */
+        /* Details of relay_not_connected */
         {"", N_("still trying")},
         {"closed", N_("it closed the connection")},
         {"connection-refused", N_("connection refused")},
@@ -32,7 +32,7 @@ static const struct code_text details[] = {
         {"other-community", N_("it is configured for a different pool")},
         {"no-common-version", N_("it runs an incompatible version of meshd")},
 
-        /* Of relay_not_accepting */
+        /* Details of relay_not_accepting */
         {"mx_unknown", N_("it has not looked up your MX record yet")},
         {"mx_elsewhere", N_("your MX record did not point to you when it last checked")},
         {"mx_other_member", N_("your MX record pointed to another member when it last checked")},
