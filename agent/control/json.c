@@ -291,7 +291,7 @@ static json_t *server_object(const struct instance *instance, const struct node_
 		set_text(object, "vpn", vpn_kind_names[vpn_kind_of_key(settings->vpn_key.length)]);
 	else if (!vpn_config_exists(instance->paths, VPN_TINC) &&
 	         !vpn_config_exists(instance->paths, VPN_WIREGUARD))
-		set_flag(object, "has_foreign_vpn", true);
+		set_flag(object, "has_external_vpn", true);
 	set_address(object, "public_address", &settings->public4);
 	set_address(object, "public_address6", &settings->public6);
 	set_integer(object, "ingress_port", node->ingress_port);

@@ -778,7 +778,7 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mx_host_untested",
-                .detail = "foreign",
+                .detail = "other_server",
                 .headline = N_("mail for {domain} also goes to another server"),
                 .text = N_("{domain} also has the record MX {preference} {host}. That host is not this "
                            "machine, and senders try it before or alongside your relays. meshd cannot test "

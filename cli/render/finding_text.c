@@ -211,7 +211,7 @@ static void set_home_value(json_t *values, const json_t *view)
 
 static void set_conditions(json_t *values, const json_t *view, const json_t *finding)
 {
-	bool has_foreign_vpn = field_flag(view, "has_foreign_vpn");
+	bool has_external_vpn = field_flag(view, "has_external_vpn");
 	bool has_managed_vpn = json_object_get(view, "vpn") != NULL;
 
 	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
@@ -220,8 +220,8 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "outbound") != NULL));
 	json_object_set_new(values, "if known_mta",
 	        json_boolean(field_equals(view, "mta", "postfix") || field_equals(view, "mta", "exim")));
-	json_object_set_new(values, "if known_vpn", json_boolean(!has_foreign_vpn));
-	json_object_set_new(values, "if external_vpn", json_boolean(has_foreign_vpn));
+	json_object_set_new(values, "if known_vpn", json_boolean(!has_external_vpn));
+	json_object_set_new(values, "if external_vpn", json_boolean(has_external_vpn));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",

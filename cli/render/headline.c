@@ -18,7 +18,7 @@ enum exit_status exit_status_of_state(const char *state)
 	        {"mail_arrives", EXIT_OK},
 	        {"relaying", EXIT_OK},
 	        {"publishing", EXIT_OK},
-	        {"proven", EXIT_OK},
+	        {"verified", EXIT_OK},
 	        {"untested", EXIT_WARNING},
 	        {"unconfigured", EXIT_WARNING},
 	        {"needs_attention", EXIT_WARNING},

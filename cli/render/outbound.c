@@ -190,7 +190,7 @@ static void add_exit(json_t *paragraphs, const json_t *exit)
 static void add_spf(json_t *paragraphs, const json_t *records)
 {
 	json_t *problems = json_array(), *lines;
-	const char *state = "proven";
+	const char *state = "verified";
 
 	for (size_t i = 0; i < json_array_size(records); i++) {
 		const json_t *record = json_array_get(records, i);
@@ -200,7 +200,7 @@ static void add_spf(json_t *paragraphs, const json_t *records)
 			state = "broken";
 			add_line(problems, json_sprintf(_("The record for %s is missing an exit."), domain),
 			        NULL);
-		} else if (!field_equals(record, "state", "proven")) {
+		} else if (!field_equals(record, "state", "verified")) {
 			state = strcmp(state, "broken") == 0 ? state : "untested";
 			add_line(problems, json_sprintf(_("The record for %s has not been checked."), domain),
 			        record);

@@ -29,7 +29,7 @@ const char *relay_state(const json_t *relay)
 {
 	if (field_equals(relay, "standing", "no_session"))
 		return "broken";
-	return field_equals(relay, "standing", "mta_down") && field_equals(relay, "state", "proven")
+	return field_equals(relay, "standing", "mta_down") && field_equals(relay, "state", "verified")
 	               ? "broken"
 	               : field_text(relay, "state");
 }

@@ -299,7 +299,7 @@ static void print_mx_details(FILE *out, const json_t *view)
 		const char *name = field_word(domain, "domain");
 
 		has_static_mx |= field_object(domain, "static_mx") != NULL;
-		if (field_equals(domain, "state", "proven") && !field_equals(domain, "preferred_mx", ""))
+		if (field_equals(domain, "state", "verified") && !field_equals(domain, "preferred_mx", ""))
 			fprintf(out,
 			        _("\nMail for %s uses your relays only while %s is down.\nBefore changing "
 			          "that, run:\n  meshctl why %s\n"),

@@ -58,7 +58,7 @@ static json_t *filter_by_state(const json_t *list, const char *state)
 /* Lists only the working domains. The others appear with their diagnoses. */
 static void print_domains_row(struct summary *summary, const json_t *domains)
 {
-	json_t *working = filter_by_state(domains, "proven"), *as_backup = json_array();
+	json_t *working = filter_by_state(domains, "verified"), *as_backup = json_array();
 
 	for (size_t i = 0; i < json_array_size(working); i++) {
 		if (!field_equals(json_array_get(working, i), "preferred_mx", ""))
@@ -81,7 +81,7 @@ static void print_domains_row(struct summary *summary, const json_t *domains)
 
 static void print_outbound_row(struct summary *summary, const json_t *outbound)
 {
-	json_t *exits = filter_by_state(json_object_get(outbound, "exits"), "proven");
+	json_t *exits = filter_by_state(json_object_get(outbound, "exits"), "verified");
 
 	begin_row(summary, _("Outbound:"));
 	fputs(evidence_word(field_text(outbound, "state")), summary->out);

@@ -204,7 +204,7 @@ const char *code_text_get(const struct code_text *table, const char *code)
 
 const char *state_style(const char *state)
 {
-	static const char *const good[] = {"mail_arrives", "relaying", "publishing", "proven", NULL};
+	static const char *const good[] = {"mail_arrives", "relaying", "publishing", "verified", NULL};
 
 	for (const char *const *each = good; *each != NULL; each++) {
 		if (strcmp(state, *each) == 0)
@@ -216,7 +216,7 @@ const char *state_style(const char *state)
 const char *evidence_word(const char *state)
 {
 	static const struct code_text words[] = {
-	        {"proven", N_("OK")},
+	        {"verified", N_("OK")},
 	        {"untested", N_("untested")},
 	        {"broken", N_("failing")},
 	        {NULL, NULL},

@@ -54,7 +54,7 @@ static void print_state(FILE *out, const json_t *stage)
 {
 	const char *state = _("untested");
 
-	if (field_equals(stage, "state", "proven"))
+	if (field_equals(stage, "state", "verified"))
 		state = _("OK");
 	else if (field_equals(stage, "state", "broken"))
 		state = _("failing");
@@ -86,7 +86,7 @@ static void print_local_domain(FILE *out, const json_t *view, const json_t *own)
 /* Explains the consequences of deleting the MX record that senders try before the relays. */
 static void print_old_mx(FILE *out, const json_t *own)
 {
-	if (!field_equals(own, "state", "proven") || field_text(own, "preferred_mx")[0] == '\0')
+	if (!field_equals(own, "state", "verified") || field_text(own, "preferred_mx")[0] == '\0')
 		return;
 	fputc('\n', out);
 	print_wrapped_with(out, 0,

@@ -17,7 +17,7 @@ enum subject {
 	SERVER,
 	DOMAIN,    /* one of our own domains */
 	STAGE,     /* a stage of the mail path of an own domain */
-	DIAGNOSIS, /* why mail for an own domain is not proven to arrive */
+	DIAGNOSIS, /* why mail for an own domain is not verified to arrive */
 	WARNING,
 	RELAY,  /* one of our relays */
 	EXIT,   /* one of our exits */
@@ -28,7 +28,7 @@ enum subject {
 	SUBJECTS
 };
 
-static const char *const evidence_states[] = {"proven", "untested", "broken", NULL};
+static const char *const evidence_states[] = {"verified", "untested", "broken", NULL};
 static const char *const current_state_only[] = {NULL};
 
 static const struct metric {
@@ -75,7 +75,7 @@ static const struct metric {
         {STAGE, "stage_state", "state", evidence_states, "State of one stage of an own domain's mail path."},
         {STAGE, "stage_evidence_age_seconds", "age_s", NULL, "Time since the stage was last tested."},
         {DIAGNOSIS, "diagnosis_age_seconds", "age_s", NULL,
-                "Why an own domain is not proven, and for how long."},
+                "Why an own domain is not verified, and for how long."},
         {WARNING, "warning_age_seconds", "age_s", NULL, "An active warning, and for how long."},
 
         {RELAY, "relay_state", "state", evidence_states, "Whether mail arrives through one of our relays."},

@@ -9,7 +9,7 @@
 
 const char *tone_of_evidence(const char *state)
 {
-	if (strcmp(state, "proven") == 0)
+	if (strcmp(state, "verified") == 0)
 		return TONE_GOOD;
 	return strcmp(state, "broken") == 0 ? TONE_BAD : TONE_UNSURE;
 }

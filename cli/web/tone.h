@@ -12,7 +12,7 @@
 #define TONE_BAD "bad"
 #define TONE_PLAIN "plain"
 
-/* Returns the tone of "proven", "untested" or "broken". */
+/* Returns the tone of "verified", "untested" or "broken". */
 const char *tone_of_evidence(const char *state);
 
 /* Returns the tone of the headline, for meshd's answer to `status`. */

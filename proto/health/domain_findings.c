@@ -303,7 +303,7 @@ static struct finding diagnose_host(
 	 */
 	if (host->preference > our_preference)
 		return plain_finding(FINDING_NONE);
-	return host_finding(FINDING_MX_HOST_UNTESTED, "foreign", host->name, &host->reason);
+	return host_finding(FINDING_MX_HOST_UNTESTED, "other_server", host->name, &host->reason);
 }
 
 struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain)

@@ -25,5 +25,5 @@ static inline const char *evidence_state_name(enum evidence_state state)
 {
 	if (state == EVIDENCE_UNTESTED)
 		return "untested";
-	return state == EVIDENCE_VERIFIED ? "proven" : "broken";
+	return state == EVIDENCE_VERIFIED ? "verified" : "broken";
 }

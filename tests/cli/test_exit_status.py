@@ -32,7 +32,7 @@ def test_the_state_decides(server, daemon, command, fields, expected):
     assert server.run(*command.split())[0] == expected
 
 
-@pytest.mark.parametrize("state, expected", [("proven", OK), ("untested", WARNING), ("broken", CRITICAL)])
+@pytest.mark.parametrize("state, expected", [("verified", OK), ("untested", WARNING), ("broken", CRITICAL)])
 def test_a_check_of_one_domain_has_its_state(server, daemon, state, expected):
     daemon.reply = answer(state="failing", own={"state": state})
     assert server.run("check", "luz.example")[0] == expected

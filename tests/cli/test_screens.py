@@ -42,7 +42,7 @@ def status_with(finding):
     domain = status["domains"][0]
     domain.update(state="broken", diagnosis=finding)
     for stage in domain["stages"]:
-        stage["state"] = "broken" if stage["stage"] == finding["stage"] else "proven"
+        stage["state"] = "broken" if stage["stage"] == finding["stage"] else "verified"
     return {**status, "state": "failing", "cause": finding}
 
 
@@ -309,9 +309,9 @@ def remedy_of(render, code, *options, finding=(), language="en", **status):
 @pytest.mark.parametrize(
     "code, words, works, is_refused",
     [
-        ("vpn_down", "restart vpn", {}, {"has_foreign_vpn": True}),
-        ("relay_not_connected", "restart vpn", {}, {"has_foreign_vpn": True}),
-        ("identity_cloned", "stop vpn", {}, {"has_foreign_vpn": True}),
+        ("vpn_down", "restart vpn", {}, {"has_external_vpn": True}),
+        ("relay_not_connected", "restart vpn", {}, {"has_external_vpn": True}),
+        ("identity_cloned", "stop vpn", {}, {"has_external_vpn": True}),
         ("mx_host_untested", "set public_address", {"public_address": ""}, {}),
         ("public_address_changed", "auto", {"vpn": "tinc"}, {"vpn": "tinc", "is_publishing": True}),
     ],

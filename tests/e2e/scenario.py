@@ -161,7 +161,9 @@ def eva_sends_through_rosa(community):
 
     (message,) = wait_until("eva's message arrives", received, SECONDS)
     assert not re.search(r"10\.66\.|Received:.*eva", message), message
-    wait_until("it is verified", lambda: community.check("eva")["outbound"]["state"] == "proven", SECONDS, 2)
+    wait_until(
+        "it is verified", lambda: community.check("eva")["outbound"]["state"] == "verified", SECONDS, 2
+    )
     community.type("eva", "meshctl status")
 
 

@@ -148,7 +148,9 @@ def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
 
 
 def test_the_screens_show_outbound_mail(community, luz):
-    wait_until("it is proven", lambda: community.check("luz")["outbound"]["state"] == "proven", SECONDS, 2)
+    wait_until(
+        "it is verified", lambda: community.check("luz")["outbound"]["state"] == "verified", SECONDS, 2
+    )
     schema.check("status", luz.sh("meshctl --json status"))
     schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
     assert "OK, via vps" in luz.sh("meshctl status")

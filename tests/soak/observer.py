@@ -88,7 +88,7 @@ class Observer:
         if not status:
             return Screen(second, home, "silent")
         is_all_green = status["state"] == "mail_arrives"
-        green = (each["domain"] for each in status["domains"] if is_all_green or each["state"] == "proven")
+        green = (each["domain"] for each in status["domains"] if is_all_green or each["state"] == "verified")
         liar = next((path for path in status["relay_paths"] if path["name"] == LIAR), None)
         return Screen(
             second,
@@ -98,7 +98,7 @@ class Observer:
             green_domains=frozenset(green),
             pid=self._c.pid(home, MESHD),
             brought={path["name"]: path["messages"] for path in status["relay_paths"]},
-            trusts_liar=bool(liar and liar["state"] == "proven" and liar["in_dns"]),
+            trusts_liar=bool(liar and liar["state"] == "verified" and liar["in_dns"]),
             names_liar=bool(liar and liar["brings_no_mail"]),
         )
 

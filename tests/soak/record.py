@@ -18,7 +18,7 @@ class Screen:
     green_domains: frozenset = frozenset()
     pid: int = None  # meshd's
     brought: dict = dataclasses.field(default_factory=dict)  # relay: the messages that it has brought
-    trusts_liar: bool = False  # it shows the liar as proven, and in DNS
+    trusts_liar: bool = False  # it shows the liar as verified, and in DNS
     names_liar: bool = False  # as one that brings no mail
 
 

@@ -46,7 +46,7 @@ _WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/process.c, proto/task.h
 
 # Where today's design breaks a rule. These cases are counted by name, and do not fail a run.
 EXPECTED = {
-    "green-while-swallowed": "a hostile relay passes canaries and drops all else; the domain stays proven",
+    "green-while-swallowed": "a hostile relay passes canaries and drops all else; the domain stays verified",
 }
 
 

@@ -37,7 +37,7 @@ tests:
   input_series:
   - series: 'meshd_domain_state{instance="luz", domain="luz.example", state="broken"}'
     values: 0x4 1x60
-  - series: 'meshd_domain_state{instance="luz", domain="radio.example", state="proven"}'
+  - series: 'meshd_domain_state{instance="luz", domain="radio.example", state="verified"}'
     values: 1x60
   alert_rule_test:
   - {alertname: MeshdDomainBroken, eval_time: 19m}

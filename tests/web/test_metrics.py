@@ -13,7 +13,7 @@ RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.y
 # Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
 NOT_METRICS = {"time", "ingress_port", "home_port", "quarantine_days", "is_self", "is_friend", "preference"}
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
-NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_foreign_vpn"}  # advice for the screen
+NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_external_vpn"}  # advice for the screen
 
 
 def metric_names(text):
@@ -47,7 +47,7 @@ def test_the_command_prints_what_the_server_sends(site):
 
 def test_a_state_has_one_series_for_each_value(site):
     lines = site.request("/metrics").text.splitlines()
-    for state, value in (("proven", 0), ("untested", 0), ("broken", 1)):
+    for state, value in (("verified", 0), ("untested", 0), ("broken", 1)):
         assert f'meshd_relay_state{{net="libre",relay="paz",state="{state}"}} {value}' in lines
 
 

@@ -39,8 +39,8 @@ def test_it_is_one_file_without_a_script(site, browser):
 def test_each_relay_has_its_state_its_share_and_a_band_that_wide(site, browser):
     browser.open(site.url)
     assert browser.each("#path .path li", "e.innerText.split(/\\s+/).join(' ')") == [
-        "ana proven 60 %",
-        "rosa proven 30 %",
+        "ana verified 60 %",
+        "rosa verified 30 %",
         "paz broken, not in DNS 10 %",
     ]
     # How many points of the left edge lie inside each band; a relay out of DNS has only a dashed line.

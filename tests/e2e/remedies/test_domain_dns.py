@@ -136,12 +136,12 @@ def test_a_mistyped_mx_stands_beside_the_right_one(community, zone):
     check(community, "luz", OK)
 
 
-@pytest.mark.remedy("mx_host_untested/foreign", "mx_host_untested")
+@pytest.mark.remedy("mx_host_untested/other_server", "mx_host_untested")
 def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     """One takes the mail, and then has luz on a blocklist. At the other nothing listens."""
     community.external.sh(f"postconf -e relay_domains={LUZ}; systemctl restart postfix")
     community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n@ MX 20 ns.example.\n")
-    assert "delete" not in check(community, "luz", WARNING, "mx_host_untested/foreign")["remedy"]
+    assert "delete" not in check(community, "luz", WARNING, "mx_host_untested/other_server")["remedy"]
     community.external.sh("postconf -e smtpd_client_restrictions=reject; systemctl restart postfix")
     assert check(community, "luz", WARNING, "mx_host_untested")["reason"].startswith("554 5.7.1")
     community.external.sh("postconf -X smtpd_client_restrictions")

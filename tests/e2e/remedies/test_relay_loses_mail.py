@@ -36,7 +36,7 @@ def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(communi
     shut_port_25(community["luz"])
     community.type("luz", "meshctl check")
     community.befriend("luz", "rosa")
-    wait_for_state(community, "rosa", "proven")
+    wait_for_state(community, "rosa", "verified")
     community.wait_for_relays("luz", ["ana", "rosa"])
 
 

@@ -86,7 +86,7 @@ def test_a_relay_that_the_publisher_cannot_reach_is_not_in_dns(community):
     )
     community["rosa"].run("nft", "add rule ip shut in iifname wan tcp dport 25 reject with tcp reset")
     community.type("luz", f"meshctl friend add --allow '{community.key_line('rosa')}'")
-    wait_for_state(community, "rosa", "proven")  # canaries do not come from the Internet
+    wait_for_state(community, "rosa", "verified")  # canaries do not come from the Internet
     community["ana"].sh("meshctl check")  # the publisher has reached rosa before, and probes her again
     community.wait_for_relays("luz", ["ana"])
     community.wait_until_mail_arrives("luz")

@@ -150,7 +150,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     clock.restart_meshd()
     community.wait_for_finding("rosa", "relay_mta_down")
     rosa.sh(f"systemctl start {RELAY}; meshctl check")
-    wait_for_state(community, "rosa", "proven")  # or luz's verdict on the canaries would become an alert
+    wait_for_state(community, "rosa", "verified")  # or luz's verdict on the canaries would become an alert
     clock.skip_until(
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )

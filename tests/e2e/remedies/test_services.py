@@ -26,7 +26,7 @@ def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(communi
     luz = community["luz"]
     luz.sh(f"systemctl enable --now meshd-web@{NET}")
     with Prometheus(luz) as prometheus:
-        prometheus.wait_for_series('meshd_domain_state{state="proven"} == 1')
+        prometheus.wait_for_series('meshd_domain_state{state="verified"} == 1')
         send_through(community, "ana")
         prometheus.wait_for_series('meshd_relay_messages{relay="ana"} > 0')
         page = luz.sh("curl -fsS http://127.0.0.1:10656/")

@@ -103,12 +103,12 @@ static void status_of_healthy_home(void **state)
 	        " 'ingress': {'running': true, 'server': 'ok', 'client': '*', 'ipv6': true},"
 	        " 'quarantine_messages': 0, 'quarantine_bytes': 0, 'quarantine_newest_age_s': '-'}");
 	expect(LUZ, "status", "[]",
-	        "{'domains': [{'domain': 'luz.test', 'state': 'proven', 'diagnosis': null, 'preferred_mx': "
+	        "{'domains': [{'domain': 'luz.test', 'state': 'verified', 'diagnosis': null, 'preferred_mx': "
 	        "'-'}],"
 	        " 'relays': [{'name': 'ana'}, {'name': 'eva'}],"
 	        " 'relay_paths': [{'name': 'ana', 'host': '*', 'vpn_address': '10.66.0.1', 'in_dns': true,"
 	        " 'public_address': '198.51.100.1', 'outside_mail_age_s': '-',"
-	        "  'name_servers': 2, 'standing': '*', 'is_left_out': false, 'state': 'proven', "
+	        "  'name_servers': 2, 'standing': '*', 'is_left_out': false, 'state': 'verified', "
 	        "'canary_age_s': '*',"
 	        "  'messages': '*', 'brings_no_mail': false, 'failure': '-',"
 	        "  'days': [{'time': 1799452800, 'messages': 11, 'canary_hours': 1}, {'messages': 12}]},"
@@ -116,7 +116,7 @@ static void status_of_healthy_home(void **state)
 	expect(LUZ, "why", "['luz.test']",
 	        "{'name': 'luz', 'domain': 'luz.test', 'route_state': '-', 'claims': '-', 'relay_paths': "
 	        "[{}, {}],"
-	        " 'own': {'stages': [{'stage': 'mta', 'state': 'proven', 'age_s': '*'}, {}, {}, {}, {}, "
+	        " 'own': {'stages': [{'stage': 'mta', 'state': 'verified', 'age_s': '*'}, {}, {}, {}, {}, "
 	        "{}]}}");
 	expect(LUZ, "check", "[]", "{'pending_tests': ['server', 'dns', 'relays']}");
 }
@@ -444,14 +444,14 @@ static void outbound_is_verified_only_after_sending_a_message(void **state)
 	port = set_up_outbound();
 	expect_outbound("",
 	        "{'state': 'untested', 'is_listening': true, 'sent_age_s': '-', 'login_age_s': '-',"
-	        " 'exits': [{'name': 'eva', 'state': 'proven', 'probe': {'is_accepted': true},"
+	        " 'exits': [{'name': 'eva', 'state': 'verified', 'probe': {'is_accepted': true},"
 	        " 'problem': '-', 'last_message': '-'}],"
-	        " 'spf': [{'domain': 'luz.test', 'state': 'proven', 'wanted': '-'}]}");
+	        " 'spf': [{'domain': 'luz.test', 'state': 'verified', 'wanted': '-'}]}");
 	port->sent_s = port->login_s = cluster.now.wall_ms / 1000 - 10;
 	bounces_record_message(&port->bounces, NULL, 0, port->sent_s);
 	port->exits[0] = (struct exit_contact){.answered_s = port->sent_s, .has_accepted = true};
 	memcpy(port->exits[port->exit_count++].key, cluster.nodes[EVA].person.key, KEY_SIZE);
-	expect_outbound("", "{'state': 'proven', 'sent_age_s': 30, 'login_age_s': 30,"
+	expect_outbound("", "{'state': 'verified', 'sent_age_s': 30, 'login_age_s': 30,"
 	                    " 'exits': [{'last_message': {'age_s': 30, 'is_accepted': true}}]}");
 	exit_world.do_jobs_fail = true;
 	expect_outbound("", "{'state': 'untested', 'exits': [{'state': 'untested', 'probe': '-'}],"
@@ -524,7 +524,7 @@ static void exit_report_can_override_probe_result(void **state)
 	set_up_outbound();
 	exit_world.names = EXIT_NAMES_OK;
 	expect_outbound("",
-	        "{'exits': [{'state': 'proven', 'report': {'port': 'open', 'names': 'ok', 'limit': 5,"
+	        "{'exits': [{'state': 'verified', 'report': {'port': 'open', 'names': 'ok', 'limit': 5,"
 	        " 'used': 0, 'helo': 'eva.test', 'ptr': 'ptr.test', 'stuck': {'count': 0},"
 	        " 'carries_bounces': false}}]}");
 	exit_world.names = EXIT_NAMES_PTR_ELSEWHERE;
@@ -543,7 +543,7 @@ static void one_working_exit_is_enough(void **state)
 	luz->exits[luz->exit_count++] = (struct exit_name){"paz"};
 	cluster_configure(LUZ);
 	expect_outbound("outbound_incomplete/no_friend paz",
-	        "{'state': 'untested', 'exits': [{'state': 'proven'}, {'state': 'broken'}]}");
+	        "{'state': 'untested', 'exits': [{'state': 'verified'}, {'state': 'broken'}]}");
 
 	/* An exit that the SPF lookup did not cover is not assumed to be listed. */
 	luz->exits[1] = (struct exit_name){"ana"};

@@ -100,7 +100,7 @@ static void reports_other_mx_that_fails_or_receives_our_mail(void **state)
 	host.status = MX_HOST_ACCEPTS;
 	assert_diagnosis("ok luz.test");
 	host.preference = 10;
-	assert_diagnosis("mx_host_untested/foreign luz.test old.test 10 reply");
+	assert_diagnosis("mx_host_untested/other_server luz.test old.test 10 reply");
 	host.status = MX_HOST_OURS;
 	assert_diagnosis("ok luz.test");
 }
