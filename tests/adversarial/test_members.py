@@ -48,7 +48,7 @@ def community(build):
     community.join("leo", 33, "--relay no --publish no")
     community.host_domains("leo", LEO)
     community.befriend("leo", "luz", "ana")
-    community.type("leo", f"meshctl domain add {LEO}; meshctl setup home --yes")
+    community.run("leo", f"meshctl domain add {LEO}; meshctl setup home --yes")
     community.set_mx(LEO, f"10 {community.mx('leo')}.")
     scenario.luz_changes_her_mx(community)
     for publisher in PUBLISHERS:
@@ -268,7 +268,7 @@ def test_a_name_server_that_lacks_a_member_is_named(community):
     paz.write("/etc/nsd/nsd.conf.d/old.conf", f"zone:\nname: {POOL}\nzonefile: /etc/nsd/old.zone\n")
     paz.sh("systemctl start nsd")
     community.delegate("ana", "rosa", "paz")
-    community.type("luz", "meshctl check")
+    community.run("luz", "meshctl check")
     assert f"paz.{POOL}" in community.wait_for_finding("luz", "ns_misleads/no_address")["text"]
     community.delegate("ana", "rosa")
     community.wait_until_mail_arrives("luz")
@@ -303,7 +303,7 @@ def test_a_crowd_of_invented_members_harms_no_zone_and_no_spf_record(community):
     with hostile_peer(community, "mar", "rosa", "sybil", str(INVENTED_COUNT)):
         wait_until("rosa knows the crowd", lambda: invented_count() == INVENTED_COUNT, SECONDS, interval=1)
         # Forces a new version of the zone, which BIND has to load.
-        community.type("paz", "meshctl drain")
+        community.run("paz", "meshctl drain")
         wait_until("BIND withdraws paz", lambda: "paz" not in community.published_relays("luz", rosa.public))
         wait_until("BIND has meshd's serial", bind_is_current, interval=1)
         assert not INVENTED_ADDRESS.search(" ".join(community.published_relays("luz", rosa.public)))
@@ -312,8 +312,8 @@ def test_a_crowd_of_invented_members_harms_no_zone_and_no_spf_record(community):
         assert spf_addresses(community, "luz", rosa.public) <= exits
         assert not community.dig(f"_spf.{POOL}", "TXT", rosa.public)
 
-    community.type("paz", "meshctl drain off")
-    community.type("rosa", "meshctl block sybil")
+    community.run("paz", "meshctl drain off")
+    community.run("rosa", "meshctl block sybil")
     wait_until(
         "the invented relays have left DNS",
         lambda: not INVENTED_ADDRESS.search(" ".join(community.dig(mar_mx, "A", rosa.public))),
@@ -351,8 +351,8 @@ def test_nothing_was_lost(community):
 def test_a_stolen_server_gets_nothing_from_who_blocks_it(community):
     """luz's server was stolen. ana blocks it, and reads what the others have to type."""
     command = f"meshctl block {community.key_line('luz').split()[2]}"
-    assert command in community.type("ana", "meshctl block luz")
+    assert command in community.run("ana", "meshctl block luz")
     wait_for_reply(community, "ana", "45")
     wait_for_reply(community, "paz", "250")
-    community.type("paz", command)
+    community.run("paz", command)
     wait_for_reply(community, "paz", "45")

@@ -141,8 +141,8 @@ class Lab(Community):
 
     def _add_home(self, name):
         self.set_mx(f"{name}.example", f"10 {self.mx(name)}.")
-        self.type(name, f"meshctl domain add {name}.example")
-        self.type(name, "meshctl setup home --yes")
+        self.run(name, f"meshctl domain add {name}.example")
+        self.run(name, "meshctl setup home --yes")
 
     # --- Measurements ---
 

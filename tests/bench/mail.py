@@ -164,7 +164,7 @@ def new_domain(lab):
     )
     lab["paz"].sh(f"echo 'postmaster@{domain} postmaster/Maildir/' >>/etc/postfix/boxes")
     lab["paz"].sh(f"postconf -e 'virtual_mailbox_domains = paz.example {domain}'; systemctl reload postfix")
-    lab.type("paz", f"meshctl domain add {domain}")
+    lab.run("paz", f"meshctl domain add {domain}")
     time.sleep(4)  # the relays find the old MX
     assert not any(lab.is_accepted(recipient, relay) for relay in lab.relays)
 

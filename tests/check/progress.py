@@ -37,7 +37,7 @@ class Progress:
     def __init__(self):
         self._logs, self._lock = {}, threading.Lock()  # the path of each running stage's log
         self._began, self._is_terminal = time.monotonic(), sys.stdout.isatty()
-        threading.Thread(target=self._show_all_the_time, daemon=True).start()
+        threading.Thread(target=self._refresh_loop, daemon=True).start()
 
     def say(self, line):
         """Prints a line that stays."""
@@ -57,7 +57,7 @@ class Progress:
                 del self._logs[stage]
         self.say(f"{time.monotonic() - began:5.0f} s  {stage}")
 
-    def _show_all_the_time(self):
+    def _refresh_loop(self):
         while True:
             time.sleep(TERMINAL_SECONDS if self._is_terminal else FILE_SECONDS)
             with self._lock:

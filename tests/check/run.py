@@ -39,7 +39,7 @@ SANITIZE_OPTIONS = (
     " -gline-tables-only"  # all that a report needs, and faster than -g
     " -fno-sanitize-coverage=trace-cmp",  # slow, and of use only in the search for new inputs
 )
-SANDBOXES_AT_ONCE = 5 * CORES  # they mostly wait; more would only slow each other
+PARALLEL_SANDBOXES = 5 * CORES  # they mostly wait; more would only slow each other
 QUICK = "not (sandbox or slow or package)"  # markers of pytest
 SERVERS = "sandbox and not package"
 LONG_STAGES = (
@@ -129,7 +129,7 @@ class Check:
         """
         record = OUTPUT / f"{stage}.xml"
         record.unlink(missing_ok=True)
-        options = (f"--build={GCC}", f"--jobs={SANDBOXES_AT_ONCE}", f"--junit-xml={record}", "--verbose")
+        options = (f"--build={GCC}", f"--jobs={PARALLEL_SANDBOXES}", f"--junit-xml={record}", "--verbose")
         options += ("--short",) if is_short else ()
         status = self.run(stage, sys.executable, "-B", "-m", "pytest", *options, "-m", markers, *selection)
         is_ok = status == 0 or (status == PYTEST_FOUND_NO_TEST and bool(selection))
@@ -228,7 +228,7 @@ def print_left_out(changed, c_tests, modules):
         print(" ", *c_tests)
     print("  all tests with servers, and the slow ones" + (". The nearest:" if marked else ""))
     if marked:
-        print(f"    sudo pytest --build={GCC} --jobs={SANDBOXES_AT_ONCE}", *marked)
+        print(f"    sudo pytest --build={GCC} --jobs={PARALLEL_SANDBOXES}", *marked)
 
 
 def check_changed(check, changed):

@@ -92,7 +92,7 @@ def community(build):
     community.configure("ana", "outbound_limit", "10")  # so that the zone has an exit
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ)
-    community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
+    community.run("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community.join_with_pymesh("hugo", 22, "--domain", HUGO, "--user", "marta")
     community.join_with_pymesh("rita", 12, "--relay", "203.0.113.12", "--publish")
     community.set_zone(HUGO, f"@ MX 10 {community.mx('hugo')}.")
@@ -162,7 +162,7 @@ def test_the_relay_stands_in_dns(community):
 def test_a_message_goes_through_the_relay_into_a_real_mailbox(community):
     """SPEC 8.4, 9.3, 9.4: luz's Postfix sees the original client."""
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", "meshctl check")
+    community.run("luz", "meshctl check")
     text = wait_for_message(community, "luz", send_through(community, "rita", f"marta@{LUZ}"))
     assert text.count(f"[{EXTERNAL}]") == 2 and "by mail.rita.example (pymesh)" in text
     assert rcpt(community, "rita", f"nobody@{LUZ}").startswith("550 5.1.1")  # SPEC 8.9

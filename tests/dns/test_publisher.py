@@ -37,7 +37,7 @@ def test_ana_publishes_and_relays_for_luz(c):
     c.setup_publisher("ana", "nsd")
     c.delegate("ana")
     c.host_domains("luz", "luz.example")
-    c.type("luz", "meshctl domain add luz.example; meshctl setup home --yes")
+    c.run("luz", "meshctl domain add luz.example; meshctl setup home --yes")
     c.set_mx("luz.example", f"10 {c.mx('luz')}.")
     c.wait_for_relays("luz", ["ana"])
 

@@ -11,7 +11,7 @@ The remedy itself is read as a person would read it:
     If ...                        this and all later steps apply only if there was nothing to do so far
 
 A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
-supplies by Operator.by_hand(). No remedy is applied twice: then it has not worked.
+supplies by Operator.add_manual_step(). No remedy is applied twice: then it has not worked.
 """
 
 import dataclasses
@@ -20,7 +20,7 @@ import json
 import re
 import time
 
-from tests.support.community import SECONDS, agreed, finding_names
+from tests.support.community import SECONDS, with_yes_flag, finding_names
 from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
@@ -43,7 +43,7 @@ TOLERATED = {
 }
 
 # These outlast the repair of another fault until the next test. Unless expected, they must end unaided.
-_AFTEREFFECTS = {"relay_fails", "publisher_reaches_nobody"}
+_LINGERING_FINDINGS = {"relay_fails", "publisher_reaches_nobody"}
 
 # Whose machines a remedy means where it gives no name.
 _ADDRESSEES = {
@@ -115,7 +115,7 @@ class Operator:
     def _known(self):
         return {*self._expected, *self._actions}
 
-    def by_hand(self, code, action):
+    def add_manual_step(self, code, action):
         """Supplies the part of a remedy that is not a command. `action` is called with the Finding."""
         self._actions[code] = action
 
@@ -160,8 +160,8 @@ class Operator:
         self._check_count, self._next_check = self._check_count + 1, time.monotonic() + pause
         return True
 
-    def _calls_for_action(self, finding):
-        return finding.remedy and finding.code not in _AFTEREFFECTS - set(self._expected)
+    def _is_actionable(self, finding):
+        return finding.remedy and finding.code not in _LINGERING_FINDINGS - set(self._expected)
 
     def _is_new(self, finding):
         """A remedy takes a moment, so a finding that has been followed may still be shown."""
@@ -198,7 +198,7 @@ class Operator:
 
     def _follow_next_remedy(self, name, tolerated):
         self._next_remedy = time.monotonic() + REMEDY_PAUSE_SECONDS
-        first = next(filter(self._calls_for_action, self._problems(name, tolerated, as_root=True)), None)
+        first = next(filter(self._is_actionable, self._problems(name, tolerated, as_root=True)), None)
         if first and self._is_new(first):
             self._follow(name, first)
 
@@ -217,7 +217,7 @@ class Operator:
                 break
             commands = [line for line in lines if not _NOT_RUNNABLE.search(line)]
             for addressee, command in itertools.product(self._addressees(name, prose), commands):
-                has_acted |= addressee not in self.gone and self._type(name, addressee, command)
+                has_acted |= addressee not in self.gone and self._run_command(name, addressee, command)
         if has_acted:
             self._check_count, self._next_check = 0, time.monotonic() + SETTLING_SECONDS
         else:
@@ -244,14 +244,14 @@ class Operator:
             return []  # a name server that no member runs
         return [asked[1] if asked else name]
 
-    def _type(self, name, addressee, command):
+    def _run_command(self, name, addressee, command):
         """Types a command of `name`'s remedy at the addressee's machine. Returns whether it did anything."""
         community = self._community
         if command == "meshctl friend add":
             line = community.key_line("ana" if addressee == name else name)
             command = f"echo '{line}' | {command}"
         command = command.replace("DOMAIN", f"{name}.example")
-        command = agreed(command)
+        command = with_yes_flag(command)
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
             findings = doctor_findings(community, addressee, self._known)
@@ -270,7 +270,7 @@ class Operator:
 
     def _friends_problems(self, name):
         """Returns the findings of a friend's status that the test expects; if there are none, all of them."""
-        problems = list(filter(self._calls_for_action, self._problems(name, TOLERATED, as_root=True)))
+        problems = list(filter(self._is_actionable, self._problems(name, TOLERATED, as_root=True)))
         return [each for each in problems if each.code in self._expected] or problems
 
     def _follow_first(self, name, findings):

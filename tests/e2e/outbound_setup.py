@@ -25,7 +25,7 @@ def printed_blocks(output):
     return [(sentence, [line[2:] for line in lines.splitlines()]) for sentence, lines in blocks]
 
 
-def type_commands(machine, output):
+def run_printed_commands(machine, output):
     """Types all commands that the output asks for, in one shell. Fails if one does."""
     lines = [
         line for sentence, lines in printed_blocks(output) if sentence.endswith("run:") for line in lines
@@ -40,6 +40,6 @@ def set_up(community, name):
     if "Nothing was changed" in output:
         community.on_command(name, SETUP, output)
         publish_spf(community, output)
-    output = community.type(name, SETUP)
-    type_commands(community[name], output)
+    output = community.run(name, SETUP)
+    run_printed_commands(community[name], output)
     return output

@@ -76,7 +76,7 @@ def assert_all_validate(c):
     assert c.resolvers.secure_answers(questions) == dict.fromkeys(c.resolvers.ADDRESSES, len(questions))
 
 
-def ask(c, publisher, kind):
+def query_apex(c, publisher, kind):
     """Returns the RRset at the apex and its signatures, from one name server.
 
     It asks by UDP first, as a resolver does. NSD resets open TCP connections when it loads a new copy.
@@ -90,7 +90,9 @@ def ask(c, publisher, kind):
 def assert_any_mix_validates(c, *publishers):
     """A resolver may have the DNSKEY set of one server, and the answer of another."""
     for one, other in itertools.product(publishers, repeat=2):
-        dns.dnssec.validate(*ask(c, other, "SOA"), {dns.name.from_text(POOL): ask(c, one, "DNSKEY")[0]})
+        dns.dnssec.validate(
+            *query_apex(c, other, "SOA"), {dns.name.from_text(POOL): query_apex(c, one, "DNSKEY")[0]}
+        )
 
 
 def key_count(c, publisher):
@@ -98,7 +100,7 @@ def key_count(c, publisher):
 
 
 def serial(c, publisher):
-    return int(ask(c, publisher, "SOA")[0][0].serial)
+    return int(query_apex(c, publisher, "SOA")[0][0].serial)
 
 
 def set_clock(machine, offset):

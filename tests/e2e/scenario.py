@@ -63,11 +63,11 @@ def rosa_relays_in_front_of_her_postfix(community):
     community.join("rosa", 12, "--public-address 203.0.113.12")
     community.host_domains("rosa", ROSA)
     community.befriend("ana", "rosa")
-    community.type("rosa", f"meshctl domain add {ROSA}")
+    community.run("rosa", f"meshctl domain add {ROSA}")
     community.setup_relay("rosa")
     community.mail.deliver(f"marta@{ROSA}")
     community.wait_for_output("rosa", RELAYED, "Delivered")
-    community.type("rosa", RELAYED)
+    community.run("rosa", RELAYED)
     community.set_mx(ROSA, f"10 {community.mx('rosa')}.")
 
 
@@ -85,23 +85,23 @@ def luz_joins_with_her_domain(community):
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ, system_users=True)
     community.befriend("luz", "ana", "rosa", "paz")
-    community.type("luz", f"meshctl domain add {LUZ}")
-    community.type("luz", "meshctl setup home --yes")
+    community.run("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", "meshctl setup home --yes")
     community.mail.deliver(f"marta@{LUZ}")
     community.wait_for_status("luz", community.mx("luz"))
-    community.type("luz", "meshctl status")
+    community.run("luz", "meshctl status")
 
 
 def luz_changes_her_mx(community):
     """luz adds her pool host name as a backup MX. Once meshd confirms that the relays work, she makes it her
     only MX."""
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}.")
-    community.type("luz", "meshctl check")
+    community.run("luz", "meshctl check")
     community.wait_for_status("luz", "mail is arriving")
     community.wait_for_status("luz", f"only the backup MX for {LUZ}")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.mail.deliver(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
-    community.type("luz", "meshctl status")
+    community.run("luz", "meshctl status")
 
 
 def eva_joins_without_a_public_address(community):
@@ -110,14 +110,14 @@ def eva_joins_without_a_public_address(community):
     community.host_domains("eva", EVA, SHOP)
     eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
     community.befriend("eva", "rosa", "paz")
-    community.type("eva", f"meshctl domain add {EVA} {SHOP}")
-    community.type("eva", "meshctl setup home --yes")
+    community.run("eva", f"meshctl domain add {EVA} {SHOP}")
+    community.run("eva", "meshctl setup home --yes")
     for domain in (EVA, SHOP):
         community.set_mx(domain, f"10 {community.mx('eva')}.")
-    community.type("eva", "meshctl check")
+    community.run("eva", "meshctl check")
     community.wait_for_status("eva", "mail is arriving")
     community.mail.deliver(*[f"marta@{EVA}", f"pepe@{SHOP}"] * 4)
-    community.type("eva", "meshctl status")
+    community.run("eva", "meshctl status")
     wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
 
@@ -134,7 +134,7 @@ def a_forger_is_refused(community):
 
     smtp.send(f"marta@{LUZ}", "Your statement is ready.", BANK, to=community["ana"].public, machine=external)
     wait_until("the bank's message arrives", lambda: luz.sh("grep -rl statement /var/home/marta"), SECONDS)
-    assert re.search(r"^< 550 .*SPF", community.type("external", FORGERY), re.M)
+    assert re.search(r"^< 550 .*SPF", community.run("external", FORGERY), re.M)
     assert BANK not in community.queue("ana") and not community.quarantine("luz")
 
 
@@ -145,16 +145,16 @@ def the_community_turns_dane_on(community):
     dnssec.turn_on(community, "ana", "rosa")
     dnssec.make_postfix_check_dane(community.external)
     community.mail.deliver(f"marta@{LUZ}")
-    wait_until("the sender logs a verified connection", lambda: community.type("external", VERIFIED))
+    wait_until("the sender logs a verified connection", lambda: community.run("external", VERIFIED))
 
 
 def eva_sends_through_rosa(community):
     """Many servers reject mail from residential addresses, so rosa becomes an exit: a smarthost for her
     friends. eva applies the SPF records and Postfix settings that setup prints. Her next message goes out
     from rosa's IP address without revealing her own."""
-    community.type("rosa", "meshctl setup exit")
+    community.run("rosa", "meshctl setup exit")
     outbound_setup.set_up(community, "eva")
-    community.type("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
+    community.run("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
 
     def received():
         return [message for message in community.mail.inbox() if "\nSubject: from eva\n" in message]
@@ -164,7 +164,7 @@ def eva_sends_through_rosa(community):
     wait_until(
         "it is verified", lambda: community.check("eva")["outbound"]["state"] == "verified", SECONDS, 2
     )
-    community.type("eva", "meshctl status")
+    community.run("eva", "meshctl status")
 
 
 def paz_relay_crashes(community):
@@ -184,7 +184,7 @@ def luz_has_a_power_cut(community):
     for relay in ("ana", "rosa"):
         community[relay].sh("meshctl check", check=False)
     wait_until("ana counts the queue", lambda: community.status("ana")["queued_messages"], SECONDS)
-    community.type("ana", "meshctl status")
+    community.run("ana", "meshctl status")
 
 
 def messages_of_the_outage(community):
@@ -218,7 +218,7 @@ def luz_sees_where_her_mail_waits(community):
     wait_until_luz_reads(community, "waiting", "firing", "{0} messages are waiting at {1}.")
     wait_until("/health says that mail is down", lambda: page(luz, "health") == "critical\n503", SECONDS)
     wait_until("luz knows why", lambda: "mta_down" in str(community.status("luz")["domains"]), SECONDS)
-    community.type("luz", "meshctl status")
+    community.run("luz", "meshctl status")
 
 
 def luz_reads_her_mail_meanwhile(community):
@@ -240,13 +240,13 @@ def holders(community):
 def luz_is_back(community):
     """luz starts Postfix, and her friends immediately deliver the originals."""
     luz = community["luz"]
-    community.type("luz", "systemctl start postfix")
+    community.run("luz", "systemctl start postfix")
     luz.sh("meshctl check", check=False)
     community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
     wait_until_luz_reads(community, "kept", "resolved", "{1} delivered {0} queued messages,")
     assert "stopped" in luz.sh("meshctl log"), "the log lost its entries from before the outage"
     wait_until("ana and rosa report empty queues", lambda: holders(community) <= {"paz"}, SECONDS)
-    community.type("luz", "meshctl status")
+    community.run("luz", "meshctl status")
 
 
 def a_forgery_ends_in_quarantine(community):
@@ -254,7 +254,7 @@ def a_forgery_ends_in_quarantine(community):
     bank, so the message is quarantined instead."""
     luz = community["luz"]
     (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
-    assert envelope["client"] == FORGER and "SPF" in community.type("luz", "meshctl quarantine list")
+    assert envelope["client"] == FORGER and "SPF" in community.run("luz", "meshctl quarantine list")
     assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
     # With -s, since the quarantine notice may be moving within the Maildir.
     assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
@@ -268,10 +268,10 @@ def a_domain_moves(community):
     numbers = community.mail.send(f"pepe@{SHOP}")
     domains = f"$myhostname, localhost, {LUZ}, {SHOP}"
     community["luz"].sh(f"postconf -e 'mydestination = {domains}'; systemctl reload postfix")
-    community.type("luz", f"meshctl domain add {SHOP}")
+    community.run("luz", f"meshctl domain add {SHOP}")
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.type("eva", f"meshctl domain remove {SHOP}")
-    community.type("luz", "meshctl check")
+    community.run("eva", f"meshctl domain remove {SHOP}")
+    community.run("luz", "meshctl check")
     numbers += community.mail.send(*[f"marta@{SHOP}"] * 4)
     community.mail.wait(numbers)
 
@@ -294,10 +294,10 @@ def ana_meshd_is_killed(community):
 
 def rosa_blocks_eva(community):
     """rosa decides to stop relaying for eva, who turns to ana instead."""
-    community.type("rosa", "meshctl block eva")
+    community.run("rosa", "meshctl block eva")
     numbers = community.mail.send(*[f"marta@{EVA}"] * 6)
     community.befriend("eva", "ana")
-    community.type("rosa", "meshctl queue release eva")
+    community.run("rosa", "meshctl queue release eva")
     wait_until(
         "ana replaces rosa in DNS",
         lambda: set(community.published_relays("eva")) - {"paz"} == {"ana"},
@@ -314,7 +314,7 @@ def rosa_blocks_eva(community):
 def paz_leaves_dns_and_returns(community):
     """By now, paz's crashed relay has been withdrawn from DNS. She restarts it, and it is listed again."""
     community.wait_for_relays("luz", ["ana", "rosa"])
-    community.type("paz", "meshctl status")
+    community.run("paz", "meshctl status")
     community["paz"].sh(f"systemctl start {RELAY}")
     community.wait_for_relays("luz", ["ana", "paz", "rosa"])
     community.wait_for_relays("eva", ["ana", "paz"])
@@ -340,14 +340,14 @@ def paz_restores_her_backup(community):
     do not have to change anything."""
     community.mail.wait_until_relayed()  # without paz's reply, the sender would repeat a message
     community.replace("paz", community.backup("paz"), lambda: community["paz"].unconfigure_postfix())
-    community.type("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
+    community.run("paz", f"chmod o+r /etc/meshd/{NET}/key; chmod g+w {CONF}; systemctl stop meshd@{NET}")
 
     def doctor_finds_nothing():
         """Ignores the valid findings about rosa. Those without a command to run clear up on their own."""
         if findings := [each for each in doctor_findings(community, "paz") if "rosa" not in each.text]:
             remedy = next(iter(fix_commands(findings[0].remedy)), "")
             if remedy.startswith(("chmod", "chown", "meshctl service", "meshctl setup")):
-                community.type("paz", remedy)
+                community.run("paz", remedy)
             raise AssertionError(findings)
         return True
 

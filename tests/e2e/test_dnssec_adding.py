@@ -9,7 +9,7 @@ import pytest
 from tests.e2e.publishers import (
     FAKETIME,
     UNITS,
-    ask,
+    query_apex,
     assert_all_validate,
     assert_any_mix_validates,
     create_community,
@@ -109,7 +109,7 @@ def test_a_dead_signer_lets_the_copy_expire_first_and_a_repaired_one_renews_it(c
     ana.sh(f"chmod g+r /etc/meshd/{NET}/key")
 
     def is_renewed():
-        return ask(c, "ana", "SOA")[1][0].expiration > time.time() + 32 * dnssec.DAY
+        return query_apex(c, "ana", "SOA")[1][0].expiration > time.time() + 32 * dnssec.DAY
 
     wait_until("ana serves new signatures", is_renewed, SECONDS)
     assert_any_mix_validates(c, "ana", "paz")

@@ -9,7 +9,7 @@ from tests.e2e.publishers import (
     FAKETIME,
     MESHD,
     UNITS,
-    ask,
+    query_apex,
     assert_all_validate,
     assert_any_mix_validates,
     create_community,
@@ -111,7 +111,7 @@ def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
     c["paz"].sh("systemctl restart pdns")
     for name in ("ana", "paz"):
         wait_until(f"{name} serves its saved copy", lambda: c.dig(POOL, "SOA", c[name].public))
-    assert ask(c, "paz", "SOA")[0][0].expire == 28 * dnssec.DAY
+    assert query_apex(c, "paz", "SOA")[0][0].expire == 28 * dnssec.DAY
     c.resolvers.restart()
     assert_all_validate(c)
     assert_any_mix_validates(c, "ana", "paz")

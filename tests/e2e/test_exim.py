@@ -31,11 +31,11 @@ def test_luz_sets_up_a_home(community):
     luz.sh("systemctl start exim4; for user in marta pepe; do useradd -m -d /var/home/$user $user; done")
     community.set_zone(LUZ, f"@ MX 10 mail\nmail A {luz.public}\n")
     community.befriend("luz", "ana")
-    community.type("luz", f"meshctl domain add {LUZ}")
-    community.type("luz", "meshctl setup home --yes")
+    community.run("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", "meshctl setup home --yes")
     community.wait_for_finding("luz", "mx_elsewhere")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", "meshctl check")
+    community.run("luz", "meshctl check")
     community.wait_for_relays("luz", ["ana"])
     community.wait_until_mail_arrives("luz")
 
@@ -109,7 +109,7 @@ def test_the_relay_queues_while_the_home_is_down(community):
 
 def test_exim_sends_through_an_exit(community):
     luz = community["luz"]
-    community.type("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
+    community.run("ana", "meshctl config set outbound_limit 200; meshctl setup relay")
     outbound_setup.set_up(community, "luz")
     luz.run("exim4", "-odi", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: from luz\n\n")
 

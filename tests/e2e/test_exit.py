@@ -24,7 +24,7 @@ from tests.support.world import (
     NET,
     PUBLIC_NETWORK,
     add_address,
-    hoster_name,
+    provider_hostname,
     mailbox_messages,
 )
 
@@ -60,7 +60,7 @@ def community(build):
     spf = f"v=spf1 ip4:{ana.public} ip4:203.0.113.12 -all"
     community.set_zone(LUZ, f'@ MX 10 {host}\n{host} A {ana.public}\n@ TXT "{spf}"')
     community.befriend("ana", "luz")
-    community.type("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", f"meshctl domain add {LUZ}")
     return community
 
 
@@ -147,7 +147,7 @@ def test_it_takes_no_mail_while_port_25_is_blocked(community):
 
 def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
     """SPEC 8.15"""
-    name = hoster_name(community["ana"].public)
+    name = provider_hostname(community["ana"].public)
     community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", name)
     for sender, result, helo in (MARTA, "pass", name), ("", "none", f"[{community['ana'].public}]"):
         send(community, EXTERNAL_SENDER, result, sender=sender)
@@ -180,7 +180,7 @@ def test_a_bounce_that_fails_is_dropped(community):
 
 
 def test_a_static_route_takes_the_place_of_the_mx(community):
-    community.type("luz", "meshctl domain add inside.example")
+    community.run("luz", "meshctl domain add inside.example")
     community["ana"].sh(f"echo 'inside.example from luz' >>/etc/meshd/{NET}/domains")
     community.wait_for_output("ana", f"cat /var/lib/meshd/{NET}/tables/milter/routes", "inside.example")
     others = [f"user{number}@outside.example" for number in range(25)]  # above Postfix's usual error limit
@@ -207,10 +207,10 @@ def test_mail_waits_rather_than_leave_over_ipv6_and_both_ends_show_it(community)
         schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
     assert status["exit"]["port"] == "open" and status["queued_messages"] == 0
     assert "connect to mail.far.example[203.0.113.5]" in status["exit"]["senders"][0]["reason"]
-    assert f"Outbound mail queued here from {LUZ}" in community.type("ana", "meshctl queue")
-    assert f"Outbound mail queued at ana from {LUZ}" in community.type("luz", "meshctl queue")
+    assert f"Outbound mail queued here from {LUZ}" in community.run("ana", "meshctl queue")
+    assert f"Outbound mail queued at ana from {LUZ}" in community.run("luz", "meshctl queue")
     for name in ("ana", "luz"):
-        assert "queued at the exit ana" in community.type(name, "meshctl trace x@far.example")
+        assert "queued at the exit ana" in community.run(name, "meshctl trace x@far.example")
 
 
 def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community):
@@ -232,14 +232,14 @@ def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community)
 def test_a_wrong_name_warns_and_stops_nothing(community):
     ana = community["ana"]
     assert exit_of(community)["names"] == "ok"
-    community.type("ana", f"meshctl config set helo_name {community.external.host}")
+    community.run("ana", f"meshctl config set helo_name {community.external.host}")
     assert "exit_name_wrong/helo_elsewhere" in codes(community.check("ana"))
     assert probe(community).startswith("250")
-    assert hoster_name(ana.public) in community.wait_for_status("ana", "helo_name NAME")
-    community.type("ana", f"meshctl config set helo_name {hoster_name(ana.public)}")
+    assert provider_hostname(ana.public) in community.wait_for_status("ana", "helo_name NAME")
+    community.run("ana", f"meshctl config set helo_name {provider_hostname(ana.public)}")
     assert "exit_name_wrong" not in codes(community.check("ana"))
     for address, names in ("203.0.113.9", "no_ptr"), (ana.public, "ok"):
-        community.type("ana", f"meshctl config set public_address {address}")
+        community.run("ana", f"meshctl config set public_address {address}")
         assert community.check("ana")["exit"]["names"] == names
 
 
@@ -249,12 +249,12 @@ def test_an_exit_carries_bounces_once_its_operator_agrees(community):
     community.host_domains("rosa", ROSA)
     join(community, rosa, rosa.public)
     community.befriend("rosa", "luz")
-    community.type("rosa", f"meshctl domain add {ROSA}; meshctl config set outbound_limit 20")
+    community.run("rosa", f"meshctl domain add {ROSA}; meshctl config set outbound_limit 20")
     community.setup_relay("rosa")
     wait_for_probe(community, "rosa")
     assert re.match("450 .*not agreed", submit(community, EXTERNAL_SENDER, "null", sender="", at="rosa"))
     community.wait_for_details("rosa", "bounces too, run: meshctl setup exit")
-    assert "20 recipients" in community.type("rosa", "meshctl setup exit")
+    assert "20 recipients" in community.run("rosa", "meshctl setup exit")
     send(community, EXTERNAL_SENDER, "null", sender="", at="rosa")
     wait_for_message(community.external, "null")
     community.external.sh("rm /var/home/nico/Maildir/new/*")
@@ -278,7 +278,7 @@ def test_an_mx_that_the_resolver_has_at_loopback_is_no_loop(community):
 
 
 def test_undo_ends_the_exit_and_leaves_the_relay(community):
-    community.type("ana", "meshctl undo exit; meshctl relay-config")
+    community.run("ana", "meshctl undo exit; meshctl relay-config")
     wait_until("ana is no exit", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
     wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
     community.mail.deliver(MARTA)
@@ -287,7 +287,7 @@ def test_undo_ends_the_exit_and_leaves_the_relay(community):
 def test_queued_outbound_mail_fills_the_quota(community):
     """SPEC 8.12"""
     community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
-    community.type("rosa", "meshctl config set outbound_limit 200; meshctl config set queue_quota 1 10")
+    community.run("rosa", "meshctl config set outbound_limit 200; meshctl config set queue_quota 1 10")
     for sender in "", MARTA:
         send(community, EXTERNAL_SENDER, "spam", sender=sender, at="rosa")
     wait_until("both are deferred", lambda: community.queue("rosa").count('"deferred"') == 2, SECONDS)
@@ -297,12 +297,12 @@ def test_queued_outbound_mail_fills_the_quota(community):
 
 def test_a_blocked_friends_queued_mail_does_not_leave(community):
     """SPEC 8.15"""
-    assert "will bounce" in community.type("rosa", "meshctl block luz")
+    assert "will bounce" in community.run("rosa", "meshctl block luz")
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
     assert MARTA in community.wait_for_output("rosa", f"postqueue -c {RELAY_CONFIG} -j", "route on hold")
-    community.type("rosa", "meshctl queue release luz")
+    community.run("rosa", "meshctl queue release luz")
     # For 30 seconds, the queue manager remembers that its last recipient was on hold.
     community.wait_for_output(
         "rosa", f"postqueue -c {RELAY_CONFIG} -f; postqueue -c {RELAY_CONFIG} -p", "is empty"

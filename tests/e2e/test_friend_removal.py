@@ -67,7 +67,7 @@ class Scenario:
         community["ana"].unconfigure_postfix()
         community.add_mailboxes("luz", LUZ, system_users=True)
         set_mx(community, "luz", "ana")
-        community.type("luz", f"meshctl domain add {LUZ}")
+        community.run("luz", f"meshctl domain add {LUZ}")
         community.setup_relay("luz")
         community.setup_relay("ana")
         community.wait_until_mail_arrives("luz")
@@ -83,9 +83,9 @@ class Scenario:
     def test_both_remove_each_other_while_the_home_is_away(self, community):
         community["luz"].sh(f"systemctl stop {INGRESS}")
         queue_at(community, "ana", 3)
-        output = community.type("luz", "meshctl friend remove ana")
+        output = community.run("luz", "meshctl friend remove ana")
         assert re.search(rf"^  \w+\.{LUZ}\. A {community['ana'].public}$", output, re.M)
-        output = community.type("ana", "meshctl friend remove luz")
+        output = community.run("ana", "meshctl friend remove luz")
         assert "3 messages queued here for luz" in output and f"New mail for {LUZ} is now deferred" in output
         wait_until_ana_defers(community)
         assert all(reply_of_ana(community)[0] == "4" for _ in range(12))
@@ -116,13 +116,13 @@ class Scenario:
         community["luz"].sh(f"systemctl stop {INGRESS}")
         queue_at(community, "ana", 2)
         community["ana"].sh(f"systemctl stop {self.unit} meshd@{NET}")
-        community.type("luz", "meshctl friend remove ana")
+        community.run("luz", "meshctl friend remove ana")
         community["luz"].sh(f"systemctl start {INGRESS}")
         community["ana"].sh(f"systemctl start {self.unit} meshd@{NET}")
         remedy = community.wait_for_finding("ana", "friend_removed_us")["remedy"]
         wait_until_ana_defers(community)
         wait_until_delivered(community, 5)
-        community.type("ana", fix_commands(remedy)[-1])
+        community.run("ana", fix_commands(remedy)[-1])
         assert "friend_removed_us" not in [each["code"] for each in community.findings("ana")]
 
     @pytest.mark.remedy("former_friend_away")
@@ -130,7 +130,7 @@ class Scenario:
         befriend_again(community)
         community["luz"].sh(f"systemctl stop {self.unit}")
         send_through(community, "ana")
-        community.type("ana", "meshctl friend remove luz")
+        community.run("ana", "meshctl friend remove luz")
         remedy = community.wait_for_finding("ana", "former_friend_away")["remedy"]
         forward = fix_commands(remedy)[-1]
         assert "would loop back" in community["ana"].sh(f"! {forward}")
@@ -148,9 +148,9 @@ class Scenario:
         wait_until("ana has dropped the link", lambda: not self.has_link(community, "ana"), SECONDS)
 
     def test_a_block_ends_the_link_at_once(self, community):
-        community.type("luz", "meshctl friend remove ana")
+        community.run("luz", "meshctl friend remove ana")
         assert self.has_link(community, "luz")
-        community.type("luz", "meshctl block ana")
+        community.run("luz", "meshctl block ana")
         assert not self.has_link(community, "luz")
 
 

@@ -9,7 +9,7 @@ import pytest
 from tests.support import smtp
 from tests.support.community import INGRESS, RELAY_CONFIG, RELAY_LOG, SECONDS, Community
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, hoster_name
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, provider_hostname
 
 pytestmark = [pytest.mark.sandbox(seconds=30), pytest.mark.ordered]
 
@@ -33,7 +33,7 @@ def community(build):
     host = community.status("luz")["mx_label"]
     community.set_zone(LUZ, f"@ MX 10 {host}\n{host} A {ana.public}")
     community.befriend("ana", "luz")
-    community.type("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", f"meshctl domain add {LUZ}")
     community.setup_relay("ana")
     return community
 
@@ -64,12 +64,12 @@ def take_bounce(community):
 
 
 def test_an_alert_arrives_under_the_name_of_the_address(community):
-    name = hoster_name(community["ana"].public)
+    name = provider_hostname(community["ana"].public)
     wait_for_banner(community, name)
-    community.type("ana", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    community.run("ana", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     alert = take_message(community)
     assert alert["Received"].startswith(f"from {name} ") and alert["From"] == f"meshd <meshd@{name}>"
-    community.type("ana", "meshctl config unset alert_to")
+    community.run("ana", "meshctl config unset alert_to")
 
 
 def test_a_server_that_has_the_relays_helo_name_sees_no_loop(community):
@@ -82,7 +82,7 @@ def test_a_server_that_has_the_relays_helo_name_sees_no_loop(community):
 
 
 def test_a_bounce_has_no_other_name(community):
-    name = hoster_name(community["ana"].public)
+    name = provider_hostname(community["ana"].public)
     wait_for_banner(community, name)
     bounce = take_bounce(community)
     assert bounce["Received"].startswith(f"from {name} ")

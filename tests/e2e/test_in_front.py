@@ -34,12 +34,12 @@ def make_certificate(machine):
     machine.sh(f"openssl req -x509 {options} -keyout {KEY} -out {CHAIN}")
 
 
-def shown_certificate(community, name, host):
+def served_certificate(community, name, host):
     client = f"openssl s_client -starttls smtp -connect {community[name].public}:25 -servername {host}"
     return community.external.sh(f"{client} </dev/null 2>/dev/null | openssl x509")
 
 
-def refused(machine, line):
+def run_expecting_failure(machine, line):
     """Returns the output of a command that has to fail."""
     return machine.sh(f"! {line}")
 
@@ -48,7 +48,7 @@ def printed_commands(output):
     return "\n".join(re.findall(r"^  ((?:postconf|systemctl) .*?)\r?$", output, re.M))
 
 
-def way_back_in(output):
+def rollback_commands(output):
     """Returns its commands, from the output of a setup that has stopped with port 25 closed."""
     assert output.startswith("Port 25 is closed"), output
     return printed_commands(output.partition("To roll back instead")[2])
@@ -100,7 +100,7 @@ def community(build):
     ana.sh("postconf -M '587/inet=587 inet n - y - - smtpd'")
     for name, domain in (("ana", "ana.example"), ("rosa", "rosa.example"), ("provider", "paz.example")):
         community.host_domains(name, domain)
-    container.take_over_postfix(community["rosa"])
+    container.containerize_postfix(community["rosa"])
     container.start(community["rosa"], 25)
     community.config_before = ana.sh(POSTFIX_CONFIG)
     return community
@@ -112,54 +112,54 @@ def test_setup_never_removes_another_mta(community):
     without_postfix = re.sub(r"^Package: postfix(-lmdb)?\n.*?\n\n", "", status, flags=re.M | re.S)
     exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
     paz.write("/var/lib/dpkg/status", f"{without_postfix}{exim}Provides: mail-transport-agent\n")
-    assert "would remove exim4-daemon-light" in refused(paz, SETUP)
+    assert "would remove exim4-daemon-light" in run_expecting_failure(paz, SETUP)
     for kind in ("internet", "local"):
         paz.write("/etc/exim4/update-exim4.conf.conf", f"dc_eximconfig_configtype='{kind}'\n")
-        assert ("apt purge 'exim4*'" in refused(paz, SETUP)) == (kind == "local")
+        assert ("apt purge 'exim4*'" in run_expecting_failure(paz, SETUP)) == (kind == "local")
     paz.sh("rm -r /etc/exim4")
     paz.write("/var/lib/dpkg/status", without_postfix + exim.replace("daemon-light", "config"))
-    assert "apt purge 'exim4*'" in refused(paz, SETUP)
+    assert "apt purge 'exim4*'" in run_expecting_failure(paz, SETUP)
     paz.write("/var/lib/dpkg/status", without_postfix)
-    assert "Install postfix and postfix-lmdb" in refused(paz, "meshctl setup relay --dry-run")
+    assert "Install postfix and postfix-lmdb" in run_expecting_failure(paz, "meshctl setup relay --dry-run")
     paz.write("/var/lib/dpkg/status", status)
     assert not paz.sh("ls /etc/meshd/undo 2>/dev/null; ss -Hlnt 'sport = :25'")
 
 
 def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
     paz, provider = community["paz"], community["provider"]
-    assert "meshctl setup relay" in refused(paz, "meshctl setup publisher --yes")
+    assert "meshctl setup relay" in run_expecting_failure(paz, "meshctl setup publisher --yes")
     assert "Done." in paz.sh(SETUP)
     assert paz.sh(SETUP) == "No changes are needed.\n"
     community.setup_publisher("paz", "nsd")
     wait_for_pool(community, "paz")
     community.delegate("paz")
 
-    assert "loop" in refused(paz, "meshctl domain add paz.example")
+    assert "loop" in run_expecting_failure(paz, "meshctl domain add paz.example")
     pin = provider.sh(f"openssl pkey -in {KEY} -pubout -outform DER | sha256sum").split()[0]
-    community.type("paz", f"meshctl setup home {provider.public} 25 pin {pin} --yes")
-    community.type("paz", "meshctl domain add paz.example")
+    community.run("paz", f"meshctl setup home {provider.public} 25 pin {pin} --yes")
+    community.run("paz", "meshctl domain add paz.example")
 
 
 def test_setup_stops_while_the_operators_postfix_has_the_port(community):
     ana = community["ana"]
-    plan = refused(ana, "meshctl setup relay --dry-run")
+    plan = run_expecting_failure(ana, "meshctl setup relay --dry-run")
     assert len(plan.splitlines()) <= 10 and "(Postfix)" in plan and "AUTH" in plan, plan
-    assert "meshctl domain add DOMAIN" in refused(ana, SETUP)
+    assert "meshctl domain add DOMAIN" in run_expecting_failure(ana, SETUP)
     ana.sh(f"meshctl domain add ana.example; meshctl config set certificate {KEY} /etc/ssl/missing.crt")
-    assert "/etc/ssl/missing.crt" in refused(ana, SETUP)
+    assert "/etc/ssl/missing.crt" in run_expecting_failure(ana, SETUP)
     ana.sh("meshctl config unset certificate")
-    change = printed_commands(refused(ana, SETUP))
+    change = printed_commands(run_expecting_failure(ana, SETUP))
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
 
-    forgetful = [line for line in change.splitlines() if "best_mx_transport" not in line]
-    ana.run("sh", "-ec", "\n".join(forgetful))
-    output = refused(ana, f"{SETUP} 2>&1 >/dev/null")
+    incomplete = [line for line in change.splitlines() if "best_mx_transport" not in line]
+    ana.run("sh", "-ec", "\n".join(incomplete))
+    output = run_expecting_failure(ana, f"{SETUP} 2>&1 >/dev/null")
     assert "as a loop" in output
     assert "inactive" in ana.sh(f"systemctl is-active {RELAY}", check=False)
-    way_back = way_back_in(output)
-    assert printed_commands(ana.sh("meshctl undo relay")) == way_back
-    ana.run("sh", "-ec", way_back)
+    rollback = rollback_commands(output)
+    assert printed_commands(ana.sh("meshctl undo relay")) == rollback
+    ana.run("sh", "-ec", rollback)
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
 
@@ -180,7 +180,7 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
         terminal.type("\n")
         ana.run("sh", "-ec", printed_commands(terminal.read_until("press Enter.")))
         terminal.type("\x03")  # Ctrl-C
-        assert "26/inet" in way_back_in(terminal.read_until("restart postfix").lstrip("^C\r\n"))
+        assert "26/inet" in rollback_commands(terminal.read_until("restart postfix").lstrip("^C\r\n"))
     with ana.terminal("meshctl", "setup", "relay") as terminal:
         assert terminal.read_until("Make these changes?").startswith("Port 25 is closed")
         terminal.type("y\n")
@@ -197,12 +197,12 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
 def test_the_relay_stands_in_front_of_a_container(community):
     rosa = community["rosa"]
     rosa.sh("meshctl domain add rosa.example")
-    assert "meshctl config set certificate" in refused(rosa, SETUP)
+    assert "meshctl config set certificate" in run_expecting_failure(rosa, SETUP)
     rosa.sh("meshctl config set certificate none")
-    output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")  # podman 5 records that address
+    output = run_expecting_failure(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")  # podman 5 records that address
     assert "-p 26:25 instead of -p 25:25" in output
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
-    output = refused(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")
+    output = run_expecting_failure(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")
     assert output.startswith("Port 25 is closed") and "-p 25:25 instead of -p 26:25" in output, output
     container.start(rosa, 26)
     assert "Done." in rosa.sh(SETUP)
@@ -268,7 +268,7 @@ def test_a_probe_finds_a_postfix_that_would_bounce_mail_for_friends(community):
     assert ana.sh(SETUP).endswith("reaches the relay.\nNo changes are needed.\n")
     assert re.search(r"mesh-probe@\S+, relay=127.0.0.1\S+:27", ana.read("/var/log/mail.log"))
     ana.sh("postconf -P smtp/unix/best_mx_transport=; systemctl restart postfix")
-    assert "did not reach the relay" in refused(ana, SETUP)
+    assert "did not reach the relay" in run_expecting_failure(ana, SETUP)
     ana.sh("postconf -PX smtp/unix/best_mx_transport; systemctl restart postfix")
 
 
@@ -287,13 +287,13 @@ def wait_for_certificate_warning(machine, expected, days_ahead=0):
 @pytest.mark.remedy("certificate_unusable")
 def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     ana, pool_name = community["ana"], community.mx("ana")
-    assert shown_certificate(community, "ana", ana.host) == ana.read(CHAIN)
-    pool_certificate = shown_certificate(community, "ana", pool_name)
+    assert served_certificate(community, "ana", ana.host) == ana.read(CHAIN)
+    pool_certificate = served_certificate(community, "ana", pool_name)
     assert pool_certificate != ana.read(CHAIN) and pool_name.endswith(POOL)
     make_certificate(ana)
     ana.sh("meshctl relay-config")  # as the timer does
-    wait_until("it is shown", lambda: shown_certificate(community, "ana", ana.host) == ana.read(CHAIN))
-    assert shown_certificate(community, "ana", pool_name) == pool_certificate
+    wait_until("it is shown", lambda: served_certificate(community, "ana", ana.host) == ana.read(CHAIN))
+    assert served_certificate(community, "ana", pool_name) == pool_certificate
 
     wait_for_certificate_warning(ana, "expiring", days_ahead=26)  # of 30
     wait_for_certificate_warning(ana, None, days_ahead=20)
@@ -301,10 +301,10 @@ def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
     chain = ana.read(CHAIN)
     for damage in (f"mv {CHAIN} {CHAIN}.new", f"cp /etc/meshd/libre/tls.pem {CHAIN}"):
         ana.sh(f"{damage}; meshctl relay-config; systemctl restart {RELAY}")
-        assert shown_certificate(community, "ana", ana.host) == chain
+        assert served_certificate(community, "ana", ana.host) == chain
         wait_for_certificate_warning(ana, "")
     ana.sh("meshctl config set certificate none; meshctl relay-config")
-    wait_until("ours is shown", lambda: shown_certificate(community, "ana", ana.host) == pool_certificate)
+    wait_until("ours is shown", lambda: served_certificate(community, "ana", ana.host) == pool_certificate)
     ana.sh(f"meshctl config set certificate {KEY} {CHAIN}.new")
     wait_for_certificate_warning(ana, None)
     ana.sh(f"mv {CHAIN}.new {CHAIN}; meshctl config set certificate {KEY} {CHAIN}")
@@ -329,18 +329,18 @@ def test_with_its_relay_dead_a_member_gets_mail_through_friends(community):
 
 def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
     ana, rosa = community["ana"], community["rosa"]
-    assert "meshctl leave" in refused(ana, "meshctl undo relay")
+    assert "meshctl leave" in run_expecting_failure(ana, "meshctl undo relay")
     rosa.sh("systemctl stop meshd-ingress@libre")
     subject = send_through(community, "ana", "marta@rosa.example")
-    way_back = printed_commands(ana.sh("meshctl leave"))
-    assert "1 rosa.example" in refused(ana, "meshctl undo relay")
+    rollback = printed_commands(ana.sh("meshctl leave"))
+    assert "1 rosa.example" in run_expecting_failure(ana, "meshctl undo relay")
     received(ana, send_through(community, "ana", "postmaster@ana.example"))
 
     rosa.sh("rm /var/home/marta/Maildir/new/*; systemctl start meshd-ingress@libre")
     received(rosa, subject)
     output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
-    assert "Port 25 is now closed" in output and printed_commands(output) == way_back
-    ana.run("sh", "-ec", way_back)
+    assert "Port 25 is now closed" in output and printed_commands(output) == rollback
+    ana.run("sh", "-ec", rollback)
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     assert not Path(ana.path(RELAY_CONFIG)).exists()
     assert smtp.rcpt("marta@ana.example", to=ana.public, machine=community.external).startswith("250")
@@ -354,6 +354,6 @@ def test_the_way_back_is_complete_after_a_restore(community):
     ana.sh("rm /etc/meshd/undo/relay; meshctl setup relay --yes; meshctl leave")
     output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
     ana.run("sh", "-ec", printed_commands(output))
-    community.type("ana", re.search(r"^  (meshctl setup home .*)$", output, re.M)[1])
+    community.run("ana", re.search(r"^  (meshctl setup home .*)$", output, re.M)[1])
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     assert "port 25 on this machine (Postfix)" in ana.sh("meshctl setup home")

@@ -27,11 +27,11 @@ def wait_for_events(community, name, *events):
 def test_a_join_is_logged(community):
     community.join("luz", 21, "--relay no --publish no")
     community.host_domains("luz", LUZ, SHOP)
-    community.type("luz", f"meshctl friend add --allow '{community.key_line('ana')}'")
+    community.run("luz", f"meshctl friend add --allow '{community.key_line('ana')}'")
     wait_for_events(community, "ana", "peer refused")
-    community.type("ana", f"meshctl friend add --allow '{community.key_line('luz')}'")
+    community.run("ana", f"meshctl friend add --allow '{community.key_line('luz')}'")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes; meshctl check")
+    community.run("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes; meshctl check")
     wait_for_events(
         community,
         "ana",
@@ -104,7 +104,7 @@ def test_a_full_disk_is_logged(community):
     ana.sh(f"systemctl start meshd@{NET}")
     ana.sh("cat /dev/zero >/var/lib/meshd/large", check=False)
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl domain add {SHOP}")
+    community.run("luz", f"meshctl domain add {SHOP}")
     wait_for_events(community, "ana", f"domain={SHOP}", "maps not written", "No space left on device")
 
 

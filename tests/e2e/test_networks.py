@@ -29,7 +29,7 @@ def luz_gets_mail(community, *relays):
     community.host_domains("luz", LUZ)
     community.befriend("luz", *relays)
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", f"meshctl domain add {LUZ}")
     community.wait_for_relays("luz", list(relays))
     community.mail.deliver(f"marta@{LUZ}")
 
@@ -76,7 +76,7 @@ class TestAddresses:
         community.befriend("rosa", "luz")
         assert "public_address NAME" in community.wait_for_finding("rosa", "public_address_unknown")["remedy"]
         community.set_zone(DYNAMIC_ZONE, "rosa A 192.168.1.2")
-        community.type("rosa", f"meshctl config set public_address {ROSA_HOST}")
+        community.run("rosa", f"meshctl config set public_address {ROSA_HOST}")
 
     @pytest.mark.remedy("public_host_unresolved")
     def test_a_host_name_is_followed(self, community):
@@ -94,18 +94,18 @@ class TestAddresses:
         community["rosa"].sh("postconf -F smtp/inet/service=26")
         community.host_domains("rosa", "rosa.example")
         community.set_mx("rosa.example", "10 mail", f"50 {community.mx('rosa')}.")
-        community.type("rosa", "meshctl setup home localhost 26 --yes; meshctl domain add rosa.example")
+        community.run("rosa", "meshctl setup home localhost 26 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
     def test_the_home_without_ipv4_knows_from_mail_that_the_only_publisher_is_reached(self, community):
         """Nobody else probes ana's IPv4 address."""
 
-        def is_proven_by_mail():
+        def is_verified_by_mail():
             assert all(map(is_tolerated, community.findings("luz")))
             paths = community.status("luz")["relay_paths"]
             return [path["name"] for path in paths if "outside_mail_age_s" in path] == ["ana"]
 
-        wait_until("luz's status counts the mail through ana", is_proven_by_mail, SECONDS, interval=1)
+        wait_until("luz's status counts the mail through ana", is_verified_by_mail, SECONDS, interval=1)
         community.mail.deliver(f"marta@{LUZ}")
 
     def test_a_lost_address_leaves_dns(self, community):
@@ -127,7 +127,7 @@ class TestAddresses:
 
     def test_auto_follows_an_address_of_the_machine(self, community):
         luz = community["luz"]
-        community.type("luz", "meshctl config set public_address auto")
+        community.run("luz", "meshctl config set public_address auto")
         luz.sh("ip address del 2001:db8::21/64 dev wan")
         add_address(luz, "wan", "2001:db8::121")
         wait_until(

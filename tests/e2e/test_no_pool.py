@@ -27,16 +27,16 @@ def community(build):
     for number, name in enumerate(NAMES, 11):
         machine = community.add_machine(name, number, "bridge")
         machine.install(build)
-        community.type(
+        community.run(
             name,
             f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} "
             f"--public-address {machine.public} --test-networks {PUBLIC_NETWORK} {invitation}",
         )
         invitation = f"--allow '{community.key_line(name)}'"
         community.host_domains(name, f"{name}.example")
-    community.type("ana", f"meshctl friend add {invitation}")
+    community.run("ana", f"meshctl friend add {invitation}")
     for name in NAMES:
-        community.type(name, f"meshctl domain add {name}.example")
+        community.run(name, f"meshctl domain add {name}.example")
         community.setup_relay(name)
     return community
 
@@ -70,12 +70,14 @@ def check_until(community, name, condition):
 
 def check_for(community, name, code):
     return check_until(
-        community, name, lambda found: [each for each in found if code in finding_names(each)]
+        community, name, lambda findings: [each for each in findings if code in finding_names(each)]
     )[0]
 
 
 def check_until_green(community, name):
-    check_until(community, name, lambda found: all(each["code"] == "single_name_server" for each in found))
+    check_until(
+        community, name, lambda findings: all(each["code"] == "single_name_server" for each in findings)
+    )
 
 
 def test_status_prints_the_records_and_then_mail_arrives(community):
@@ -85,8 +87,8 @@ def test_status_prints_the_records_and_then_mail_arrives(community):
             f"{name}.example. MX 50 {host}."
         }
 
-        def has_records(found):
-            return found and set(records_in(found[0].get("remedy", ""))) == wanted
+        def has_records(findings):
+            return findings and set(records_in(findings[0].get("remedy", ""))) == wanted
 
         check_until(community, name, has_records)
         set_records(community, name, *wanted, has_old_mx=True)
@@ -162,20 +164,20 @@ def test_an_outage_is_bridged_also_for_the_friends_own_server(community):
 
 
 def test_a_relay_does_not_leave_while_its_address_is_set(community):
-    assert f"{static_host(community, 'luz')} (MX for {LUZ}) still points" in community.type(
+    assert f"{static_host(community, 'luz')} (MX for {LUZ}) still points" in community.run(
         "ana", "meshctl leave"
     )
     assert community.status("ana")["offers_relay"]
     remedy = check_for(community, "luz", "mx_addresses_wrong/draining")["remedy"]
     assert records_in(remedy) == [f"{static_host(community, 'luz')}. A {community['luz'].public}"]
-    community.type("ana", "meshctl drain off")
+    community.run("ana", "meshctl drain off")
 
 
 def test_the_move_to_a_pool_loses_no_mail(community):
     sent = community.mail.send(f"marta@{LUZ}", "marta@ana.example")
     community.wait_for_details("luz", "meshctl config set pool NAME")
     for name in NAMES:
-        community.type(name, f"meshctl config set pool {POOL}")
+        community.run(name, f"meshctl config set pool {POOL}")
     community.wait_for_status("luz", f"{POOL} is not ready yet")
     community.setup_publisher("ana", "nsd")
     community.delegate("ana")
@@ -193,11 +195,11 @@ def test_the_move_to_a_pool_loses_no_mail(community):
 
 
 def test_the_page_is_set_up_without_the_name_of_the_net(community):
-    community.type("luz", "meshctl setup web")
+    community.run("luz", "meshctl setup web")
     community.wait_for_output("luz", "curl -fsS http://127.0.0.1:10656/", LUZ)
-    community.type("luz", "meshctl undo web")
+    community.run("luz", "meshctl undo web")
     assert LUZ not in community["luz"].sh("curl -fsS http://127.0.0.1:10656/", check=False)
 
 
 def test_now_the_relay_can_leave(community):
-    assert "Remaining steps" in community.type("ana", "meshctl leave")
+    assert "Remaining steps" in community.run("ana", "meshctl leave")

@@ -31,8 +31,8 @@ def community(build):
     add_vps(community, "vps", 22)
     host = community.status("luz")["mx_label"]
     community.set_zone(LUZ, f"@ MX 10 {host}\n{host} A {community['vps'].public}\n")
-    community.type("luz", f"meshctl domain add {LUZ}")
-    community.type("vps", "meshctl setup exit --yes")
+    community.run("luz", f"meshctl domain add {LUZ}")
+    community.run("vps", "meshctl setup exit --yes")
     send_through(community, "vps")
     outbound_setup.set_up(community, "luz")
     return community
@@ -70,7 +70,7 @@ def test_an_alert_is_sent_when_that_evidence_expires(community, clock):
     skip_days(community, clock, 2)
     community.wait_for_finding("luz", "relay_unreached")
     community.wait_for_status("luz", "received outside mail 4d")
-    community.type("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     clock.skip(11)
     (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)
     assert f"postmaster@{LUZ}" in alert.partition("\n\n")[2]
@@ -96,7 +96,7 @@ def test_the_documented_push_command_delivers_that_alert(community):
     command = documented("how-to/monitoring.md", "meshctl config set alert_command")
     with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
         service.settimeout(SECONDS)
-        community.type("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
+        community.run("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
         with service.accept()[0] as connection:
             connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
             request = connection.makefile().read()

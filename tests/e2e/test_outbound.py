@@ -18,7 +18,7 @@ from tests.support import dnssec, schema
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, hoster_name
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, provider_hostname
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
@@ -36,7 +36,7 @@ BLOCK_PORT_25 = """table inet provider {
 def join(community, name, number, *options):
     machine = community.add_machine(name, number, "bridge")
     machine.install(community.build)
-    community.type(
+    community.run(
         name,
         f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} "
         f"--test-networks {PUBLIC_NETWORK} {' '.join(options)}",
@@ -63,7 +63,7 @@ def community(build):
     community.set_zone(
         LUZ, f'@ MX 10 {host}.\n{host}. A {community["vps"].public}\n@ TXT "v=spf1 ip4:192.0.2.7 -all"\n'
     )
-    community.type("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", f"meshctl domain add {LUZ}")
     return community
 
 
@@ -119,7 +119,7 @@ def check_until_gone(community, code):
 def test_without_an_offer_it_says_what_to_ask_for(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
     assert "must be one of: Postfix" in output
-    output = community.type("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
+    output = community.run("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
     assert "InternalHosts" in output and "without checking DANE" in output
 
 
@@ -142,7 +142,7 @@ def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
         output = terminal.read_until("Finally, send a message")
     assert luz.sh("cat /etc/postfix/*.cf") == before
     assert community.status("luz")["outbound"]["state"] == "untested"
-    outbound_setup.type_commands(luz, output)
+    outbound_setup.run_printed_commands(luz, output)
     send_by_postfix(community, luz, "by Postfix")
     wait_for_message(community, "by Postfix")
 
@@ -216,8 +216,10 @@ def test_a_wrong_password_keeps_the_mail(community, luz):
     send_by_postfix(community, luz, "wrong password")
     remedy = check_for(community, "outbound_stuck")["remedy"]
     community.wait_for_details("luz", "1 failed login,")
-    outbound_setup.type_commands(luz, community.type("luz", re.search(r"printed by:\n  (.*)", remedy)[1]))
-    community.type("luz", re.search(r"run:\n  (.*)", remedy)[1])
+    outbound_setup.run_printed_commands(
+        luz, community.run("luz", re.search(r"printed by:\n  (.*)", remedy)[1])
+    )
+    community.run("luz", re.search(r"run:\n  (.*)", remedy)[1])
     wait_for_message(community, "wrong password")
 
 
@@ -240,31 +242,31 @@ EARLIER_SMARTHOSTS = {
 
 
 def test_postfix_replaces_an_earlier_smarthost_and_undo_restores_it(community, luz):
-    outbound_setup.type_commands(luz, undo_instructions(luz))
+    outbound_setup.run_printed_commands(luz, undo_instructions(luz))
     for name, settings in EARLIER_SMARTHOSTS.items():
         luz.run("postconf", "-e", "relayhost=[old.example]:465", *settings)
         before = luz.sh("postconf | grep -v ^process_id")
         outbound_setup.set_up(community, "luz")
         send_by_postfix(community, luz, name)
         wait_for_message(community, name)
-        outbound_setup.type_commands(luz, undo_instructions(luz))
+        outbound_setup.run_printed_commands(luz, undo_instructions(luz))
         assert luz.sh("postconf | grep -v ^process_id") == before
     outbound_setup.set_up(community, "luz")
 
 
 @pytest.mark.remedy("exit_fails")
 def test_an_exit_that_has_ended(community, luz):
-    community.type("vps", "meshctl undo exit")
+    community.run("vps", "meshctl undo exit")
     remedy = check_for(community, "exit_fails/no_offer")["remedy"]
     assert community.status("luz")["outbound"]["state"] == "broken"
-    community.type("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
+    community.run("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
     check_until_gone(community, "exit_fails")
 
 
 def test_an_exit_that_does_not_answer(community):
     community["vps"].sh(f"systemctl stop {RELAY}")
     remedy = check_for(community, "exit_fails/probe")["remedy"]
-    community.type("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
+    community.run("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
     check_until_gone(community, "exit_fails")
 
 
@@ -274,7 +276,7 @@ def test_an_exit_with_a_wrong_helo_name(community):
     vps.sh(f"meshctl config set helo_name {community.external.host}; meshctl check")
     remedy = check_for(community, "exit_needs_attention/names")["remedy"]
     assert "helo_name NAME" in " ".join(vps.sh("; ".join(dict(steps_in(remedy))["Ask vps to run:"])).split())
-    vps.sh(f"meshctl config set helo_name {hoster_name(vps.public)}; meshctl check")
+    vps.sh(f"meshctl config set helo_name {provider_hostname(vps.public)}; meshctl check")
     check_until_gone(community, "exit_needs_attention")
 
 
@@ -297,8 +299,8 @@ def test_an_spf_record_that_has_lost_the_exit(community):
 
 @pytest.mark.remedy("outbound_incomplete")
 def test_a_name_that_is_no_friend(community, luz):
-    community.type("luz", "meshctl config add exit nobody")
-    community.type("luz", fix_commands(check_for(community, "outbound_incomplete/no_friend")["remedy"])[0])
+    community.run("luz", "meshctl config add exit nobody")
+    community.run("luz", fix_commands(check_for(community, "outbound_incomplete/no_friend")["remedy"])[0])
     check_until_gone(community, "outbound_incomplete")
 
 
@@ -312,7 +314,7 @@ def test_another_program_has_the_port(community, luz):
     assert f"pid={other.pid}," in luz.sh(look)
     other.kill()
     other.wait()
-    community.type("luz", restart)
+    community.run("luz", restart)
     check_until_gone(community, "smarthost_down")
 
 
@@ -338,7 +340,7 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     outbound_setup.set_up(community, "luz")  # the lines do no harm the second time
     send_by_exim(community, f"by Exim, {is_split}")
     check_until_gone(community, "outbound_stuck")
-    outbound_setup.type_commands(luz, undo_instructions(luz))
+    outbound_setup.run_printed_commands(luz, undo_instructions(luz))
     assert "router = dnslookup" in luz.run("exim4", "-bt", EXTERNAL_SENDER)
     check_for(community, "outbound_stuck/no_smarthost")
 

@@ -47,7 +47,7 @@ def processes_of(machine):
     return names
 
 
-def hand_to(community, relay, *recipients, body="Hello!\n"):
+def send_via_relay(community, relay, *recipients, body="Hello!\n"):
     """Brings a message for each recipient to this relay, whichever the MX would choose."""
     numbers, address = [], community[relay].public
     with community.external.network(), smtplib.SMTP(address, 25, "mail.outside.example") as smtp:
@@ -74,17 +74,17 @@ class Scenario:
             machine = community.add_machine(name, number, "none")
             machine.install(build)
             options = f"--vpn {self.kind} --public-address {machine.public} --test-networks {PUBLIC_NETWORK}"
-            community.type(name, f"meshctl --net {NET} init --yes --name {name} {options}")
+            community.run(name, f"meshctl --net {NET} init --yes --name {name} {options}")
         community.befriend("luz", "ana")
         community["ana"].unconfigure_postfix()
         community.host_domains("luz", "luz.example", NEWER)
-        community.type("luz", "meshctl domain add luz.example")
+        community.run("luz", "meshctl domain add luz.example")
         host = f"{community.status('luz')['mx_label']}.luz.example."
         addresses = "".join(f"{host} A {community[name].public}\n" for name in ("ana", "luz"))
         community.set_zone("luz.example", f"{addresses}@ MX 50 {host}")
         community.set_zone(NEWER, f"@ MX 50 {host}")
         community.old_backup = community.backup("luz")
-        community.type("luz", f"meshctl domain add {NEWER}")
+        community.run("luz", f"meshctl domain add {NEWER}")
         for name in ("ana", "luz"):
             community.setup_relay(name)
         community.wait_for_output("luz", "meshctl check", "mail is arriving")
@@ -109,7 +109,7 @@ class Scenario:
     def test_the_home_copies_while_only_its_mail_server_is_down(self, community):
         luz = community["luz"]
         luz.sh("systemctl stop postfix")
-        numbers = hand_to(community, "ana", MARTA, PEPE) + hand_to(community, "luz", MARTA)
+        numbers = send_via_relay(community, "ana", MARTA, PEPE) + send_via_relay(community, "luz", MARTA)
         status = community.wait_for_status("luz", "meshctl rescue")
         community.rescue = rescue = Rescue(luz, re.search("meshctl rescue .*", status)[0])
         rescue.wait_for_copies(numbers)
@@ -128,12 +128,12 @@ class Scenario:
     def test_a_laptop_copies_old_and_new_mail_of_a_dead_home(self, community, laptop):
         luz = community["luz"]
         luz.sh(f"ip link set wan down; systemctl stop {RELAY} {UNITS} {self.unit}")
-        old = hand_to(community, "ana", MARTA, PEPE, MARTA)
-        hand_to(community, "ana", f"marta@{NEWER}")
+        old = send_via_relay(community, "ana", MARTA, PEPE, MARTA)
+        send_via_relay(community, "ana", f"marta@{NEWER}")
         rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
         rescue.wait_for_copies(old)
         rescue.wait_for(f"Skipping mail for {NEWER} at ana: that domain is not in the backup")
-        new = hand_to(community, "ana", PEPE, body=LARGE_BODY)
+        new = send_via_relay(community, "ana", PEPE, body=LARGE_BODY)
         rescue.wait_for_copies(new)
         assert "meshd" not in processes_of(laptop)
         output = rescue.end(signal.SIGINT)
@@ -151,7 +151,7 @@ class Scenario:
 
         laptop.sh("nft delete table inet own")
         laptop.traces, before, had = laptop.sh(TRACES), received_bytes(), numbers_in(copies(laptop))
-        number = hand_to(community, "ana", MARTA)
+        number = send_via_relay(community, "ana", MARTA)
         rescue = Rescue(
             laptop, "meshctl rescue - Maildir <luz.tar", "setpriv --bounding-set=-sys_admin,-sys_ptrace"
         )
@@ -168,10 +168,10 @@ class Scenario:
     def test_it_ends_when_the_home_returns_in_the_middle_of_a_message(self, community, laptop):
         """SPEC 9.12"""
         rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
-        rescue.wait_for_copies(hand_to(community, "ana", MARTA))
+        rescue.wait_for_copies(send_via_relay(community, "ana", MARTA))
         had = numbers_in(copies(laptop))
         laptop.router.run("tc", *"qdisc add dev lan root tbf rate 200kbit burst 20k latency 200ms".split())
-        hand_to(community, "ana", PEPE, body=LARGE_BODY)
+        send_via_relay(community, "ana", PEPE, body=LARGE_BODY)
         wait_until(
             "the message is on its way",
             lambda: re.search(r"^ESTAB +\d+ +\d{5}", community["ana"].sh("ss -Hnt 'dport = :2525'"), re.M),
@@ -191,13 +191,11 @@ class TestTinc(Scenario):
     kind, unit = "tinc", f"tinc@{NET}"
 
     def test_a_home_that_has_lost_a_domain_learns_of_its_queued_mail(self, community):
-        community.type("luz", "meshctl service stop ingress")
-        numbers = hand_to(community, "ana", f"marta@{NEWER}")
-        community.type("luz", f"meshctl domain remove {NEWER}; meshctl service restart ingress")
+        community.run("luz", "meshctl service stop ingress")
+        numbers = send_via_relay(community, "ana", f"marta@{NEWER}")
+        community.run("luz", f"meshctl domain remove {NEWER}; meshctl service restart ingress")
         community.wait_for_status("luz", f"ana reports queued mail for {NEWER}")
-        community.type(
-            "luz", fix_commands(community.wait_for_finding("luz", "domain_unclaimed")["remedy"])[0]
-        )
+        community.run("luz", fix_commands(community.wait_for_finding("luz", "domain_unclaimed")["remedy"])[0])
         community.wait_for_output("luz", "meshctl check", "mail is arriving")
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
         community.mail.wait(numbers)

@@ -71,16 +71,16 @@ class Kind:
     uses_tls: bool = True  # where it is offered
 
 
-HONEST = Kind(EXTERNAL, "mail.outside.example", "bank.example")
+LEGITIMATE = Kind(EXTERNAL, "mail.outside.example", "bank.example")
 KINDS = {
     "forged": Kind(FORGER, "mail.forger.example", "bank.example"),
     "forged-no-dmarc": Kind(FORGER, "mail.forger.example", "shop.example"),
     "forged-header": Kind(FORGER, "mail.forger.example", "forger.example", "bank.example"),
     "listed": Kind(homes.LISTED_ADDRESS, "mail.bulk.example", "bulk.example"),
-    "spf-only": HONEST,
+    "spf-only": LEGITIMATE,
     "dkim-signed": Kind(EXTERNAL, "mail.outside.example", "signed.example"),  # only DKIM satisfies DMARC
     "gtube": Kind(EXTERNAL, "mail.outside.example", "outside.example"),
-    "unknown-user": dataclasses.replace(HONEST, user="juan"),
+    "unknown-user": dataclasses.replace(LEGITIMATE, user="juan"),
 }
 
 
@@ -155,7 +155,7 @@ def attempt(community, name, path, label, kind):
     return "250" if reply.startswith("250") else re.sub(r"\r\n\d+[- ]", " ", reply.replace(tag, label))
 
 
-def hand_over(*arguments):
+def send_with_retries(*arguments):
     """Repeats attempt() after each 4xx, as an MTA does. Returns the different replies, in their order."""
     replies = []
 
@@ -203,9 +203,9 @@ def community(build):
         home.server = start_server(home, domain)
         home.before = configuration_of(home.server)
         community.befriend(name, "ana")
-        community.type(name, f"meshctl domain add {domain}; meshctl setup home --yes")
+        community.run(name, f"meshctl domain add {domain}; meshctl setup home --yes")
     for name in HOMES:
-        community.type(name, "meshctl check")
+        community.run(name, "meshctl check")
         community.wait_for_relays(name, ["ana"])
         community.wait_until_mail_arrives(name)
     return community
@@ -254,7 +254,7 @@ def assert_expected_verdicts(community, name, path, refused):
 @pytest.fixture(scope="module")
 def replies(community):
     """{path: {home: {kind: replies}}}, while the homes are up. Nothing is queued or quarantined then."""
-    replies = {path: send_all(community, path, hand_over) for path in ("direct", "relayed")}
+    replies = {path: send_all(community, path, send_with_retries) for path in ("direct", "relayed")}
     assert not re.search(rf"to=<{RECIPIENT}>, relay=", community["ana"].read(RELAY_LOG))
     assert not any(map(community.quarantine, HOMES))
     return replies
@@ -284,7 +284,7 @@ def test_the_sender_gets_the_same_replies(replies, name):
 @pytest.mark.parametrize("path", ["direct", "relayed"])
 @pytest.mark.parametrize("name", HOMES)
 def test_what_is_accepted_lands_in_the_same_place(community, replies, name, path):
-    refused = [label for label, heard in replies[path][name].items() if heard[-1] != "250"]
+    refused = [label for label, sequence in replies[path][name].items() if sequence[-1] != "250"]
     assert_expected_verdicts(community, name, path, refused)
 
 
@@ -292,13 +292,13 @@ def test_what_is_accepted_lands_in_the_same_place(community, replies, name, path
 def test_the_home_sees_the_original_client(community, replies, name):
     text = wait_until("it is delivered", lambda: delivered(community, name).get("spf-only.relayed"))
     (received,) = re.findall(r"^Received: from .*(?:\n\s.*)*", text, re.M)
-    assert HONEST.helo in received and HONEST.address in received
+    assert LEGITIMATE.helo in received and LEGITIMATE.address in received
 
 
 def test_greylisting_stops_who_does_not_retry(community, replies):
     first, final = replies["relayed"]["classic"]["spf-only"]
     assert "Greylisted" in first and final == "250"
-    assert same_reply(community, "classic", "bot", HONEST).startswith("450")
+    assert same_reply(community, "classic", "bot", LEGITIMATE).startswith("450")
     assert not queued_mail(community)
 
 
@@ -316,13 +316,13 @@ def test_rspamd_gives_the_direct_score(community, replies, label):
 
 
 def test_chasquid_sees_whether_an_earlier_correspondent_uses_tls(community, replies):
-    assert same_reply(community, "chasquid", "encrypted", HONEST) == "250"
-    reply = same_reply(community, "chasquid", "plain", dataclasses.replace(HONEST, uses_tls=False))
+    assert same_reply(community, "chasquid", "encrypted", LEGITIMATE) == "250"
+    reply = same_reply(community, "chasquid", "plain", dataclasses.replace(LEGITIMATE, uses_tls=False))
     assert reply.startswith("550") and "Security level" in reply
 
 
 def test_junk_that_the_home_defers_fills_no_queue(community):
-    unresolvable = dataclasses.replace(HONEST, domain="nowhere.example")
+    unresolvable = dataclasses.replace(LEGITIMATE, domain="nowhere.example")
     connection = {"to": community["ana"].public, "machine": community.external}
     with postfix_rules(community["dnat"].server, "smtpd_sender_restrictions = reject_unknown_sender_domain"):
         for _ in range(5):
@@ -330,7 +330,7 @@ def test_junk_that_the_home_defers_fills_no_queue(community):
             # Postfix folds the long s to an s.
             folded = "EHLO x.example", "MAIL FROM:<> SMTPUTF8", "RCPT TO:<marta@cha\u017fquid.example>"
             assert smtp.converse(*folded, **connection)[-1].startswith("4")
-        assert same_reply(community, "dnat", "honest", HONEST) == "250"
+        assert same_reply(community, "dnat", "honest", LEGITIMATE) == "250"
     assert "marta@" not in community.queue("ana")
 
 
@@ -341,9 +341,9 @@ def test_a_list_takes_mail_from_its_members_only(community):
         "smtpd_sender_restrictions = check_recipient_access inline:{marta@dnat.example=members_only}",
     )
     with postfix_rules(community["dnat"].server, *rules):
-        stranger = dataclasses.replace(HONEST, domain="shop.example")
-        assert same_reply(community, "dnat", "stranger", stranger).startswith("554")
-        assert same_reply(community, "dnat", "member", HONEST) == "250"
+        non_member = dataclasses.replace(LEGITIMATE, domain="shop.example")
+        assert same_reply(community, "dnat", "stranger", non_member).startswith("554")
+        assert same_reply(community, "dnat", "member", LEGITIMATE) == "250"
 
 
 # --- the exceptions ---
@@ -351,13 +351,13 @@ def test_a_list_takes_mail_from_its_members_only(community):
 
 def test_no_refusal_is_final_while_the_server_refuses_postmaster_too(community):
     """A list of HELO names refuses each probe of the ingress. That stops no mail which the server wants."""
-    known = f"check_helo_access inline:{{{HONEST.helo}=OK}}"
+    known = f"check_helo_access inline:{{{LEGITIMATE.helo}=OK}}"
     rules = f"smtpd_helo_restrictions = {known}, reject", "reject_code = 550"
-    nameless = dataclasses.replace(HONEST, helo="nowhere.example")
+    nameless = dataclasses.replace(LEGITIMATE, helo="nowhere.example")
     with postfix_rules(community["dnat"].server, *rules):
         assert attempt(community, "dnat", "direct", "nameless", nameless).startswith("550")
         assert attempt(community, "dnat", "relayed", "nameless", nameless).startswith("451")
-        assert same_reply(community, "dnat", "named", HONEST) == "250"
+        assert same_reply(community, "dnat", "named", LEGITIMATE) == "250"
     assert not queued_mail(community)
 
 
@@ -375,7 +375,7 @@ def test_a_banned_client_gets_451_instead_of_no_connection_and_nobody_else_is_ba
     with pytest.raises(ConnectionRefusedError):
         attempt(community, "rspamd", "direct", "banned", guesser)
     assert attempt(community, "rspamd", "relayed", "banned", guesser).startswith("451")
-    assert same_reply(community, "rspamd", "innocent", HONEST) == "250"
+    assert same_reply(community, "rspamd", "innocent", LEGITIMATE) == "250"
     assert not queued_mail(community)
 
 

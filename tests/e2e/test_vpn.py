@@ -129,12 +129,12 @@ class Scenario:
 
     def test_members_become_friends_by_name(self, community):
         ana, rosa = community["ana"], community["rosa"]
-        assert key_of(rosa) in community.type("ana", "meshctl friend add --allow rosa")
+        assert key_of(rosa) in community.run("ana", "meshctl friend add --allow rosa")
         community.wait_for_status("rosa", key_of(ana))
         (request,) = (w for w in community.status("rosa")["warnings"] if w["code"] == "friend_request")
         # rosa has a friend of that name already, so she gives this one another.
         assert key_of(ana)[:8] in request["remedy"]
-        community.type("rosa", f"meshctl friend add --allow {key_of(ana)[:16]} as anita")
+        community.run("rosa", f"meshctl friend add --allow {key_of(ana)[:16]} as anita")
         community["luz"].sh(f"systemctl stop {self.unit}")
         wait_until_linked(community, "ana", "rosa")
         community["luz"].sh(f"systemctl start {self.unit}")
@@ -159,14 +159,14 @@ class Scenario:
         community.init("paz", f"--vpn {other}")
         output = paz.sh(f"meshctl friend add '{community.key_line('luz')}'", check=False)
         remedy = re.search(r"run:\n  (.*)", output)[1]
-        community.type("paz", f"{remedy} --yes --name paz --test-networks {PUBLIC_NETWORK}")
+        community.run("paz", f"{remedy} --yes --name paz --test-networks {PUBLIC_NETWORK}")
         assert paz.sh(f"find /etc/{other} -mindepth 1") == ""
 
     def test_two_friends_behind_nat_read_why_they_do_not_connect(self, community):
-        assert "Neither of you" in community.type(
+        assert "Neither of you" in community.run(
             "paz", f"meshctl friend add --allow '{community.key_line('eva')}'"
         )
-        community.type("eva", f"meshctl friend add --allow '{community.key_line('paz')}'")
+        community.run("eva", f"meshctl friend add --allow '{community.key_line('paz')}'")
         community.befriend("paz", "luz")
         community.wait_for_output("paz", "meshctl members", "You are both behind NAT")
         community.wait_for_status("eva", "both servers are behind NAT")
@@ -179,7 +179,7 @@ class Scenario:
         assert "port 655" in remedy
         community.befriend("eva", "rosa")
         community["eva"].router.forward(655)
-        community.type("eva", fix_commands(remedy)[0])
+        community.run("eva", fix_commands(remedy)[0])
         wait_until_connected(community, "eva", "paz")
         assert community.member("paz", "eva")["public4"] == community["eva"].public
 
@@ -202,7 +202,7 @@ class Scenario:
 
     def test_a_stolen_server_is_out_once_its_friend_blocks_it(self, community):
         thief, rosa = community["another"], community["rosa"]
-        community.type("rosa", "meshctl block ana")
+        community.run("rosa", "meshctl block ana")
         wait_until("the link is down", lambda: not reaches(rosa, thief))
         thief.sh(f"systemctl restart {self.unit}")
         wait_until_linked(community, "rosa", "luz", "ana")
@@ -210,15 +210,15 @@ class Scenario:
 
     def test_leave_stops_a_vpn_that_no_mail_needs(self, community):
         assert self.is_running(community["eva"])
-        community.type("eva", "meshctl leave")
+        community.run("eva", "meshctl leave")
         assert not self.is_running(community["eva"])
         assert "meshd" not in community["eva"].sh("nft list tables")
 
     def test_a_relay_keeps_the_vpn_until_undo(self, community):
         community.setup_relay("rosa")
-        community.type("rosa", "meshctl leave")
+        community.run("rosa", "meshctl leave")
         assert self.is_running(community["rosa"])
-        community.type("rosa", "meshctl undo")
+        community.run("rosa", "meshctl undo")
         assert not self.is_running(community["rosa"])
 
     def test_a_flushed_firewall_comes_back(self, community):

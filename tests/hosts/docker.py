@@ -58,7 +58,7 @@ def _bindings(mappings):
             yield each, port
 
 
-class ImitatedDocker:
+class FakeDocker:
     """Has Docker's firewall rules, and its real docker-proxy.
 
     `uses_proxy` and `uses_iptables` are the daemon's settings userland-proxy and iptables.
@@ -141,7 +141,7 @@ class ImitatedDocker:
 
 
 class RealDocker:
-    """Like ImitatedDocker, with dockerd."""
+    """Like FakeDocker, with dockerd."""
 
     def __init__(self, machine, image, uses_proxy=True, uses_iptables=True):
         self._machine, self._image, self._daemon = machine, image, None

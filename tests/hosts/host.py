@@ -34,7 +34,7 @@ class Host:
 
     def __init__(self, build, has_dockerd):
         self.world = world = Community(build, vpn="none")
-        self._docker_class = docker.RealDocker if has_dockerd else docker.ImitatedDocker
+        self._docker_class = docker.RealDocker if has_dockerd else docker.FakeDocker
         self.friend = world.add_machine("ana", 11, "none")
         self.machine = world.add_machine("luz", 12, "none")
         self.machine.sh(f"ip route add default via {REGISTRAR}")  # which forwards nothing
@@ -42,14 +42,14 @@ class Host:
         self.addresses = [self.machine.public]  # at which the Internet can try the machine
         self.is_reachable = True  # at port 25, from the Internet
         self.shell_profile = ""  # commands that run before each that the operator types
-        self.by_hand = {}  # pattern for advice that cannot be typed: the function that follows it
+        self.manual_steps = {}  # pattern for advice that cannot be typed: the function that follows it
         self.records = [
             (DOMAIN, "MX", f"10 mail.{DOMAIN}."),
             (f"mail.{DOMAIN}", "A", self.machine.public),
             (DOMAIN, "TXT", f'"v=spf1 ip4:{self.machine.public} -all"'),
         ]
         self.dns_provider = lambda records: records  # returns the records that it serves for those entered
-        self._strangers, self._listed = itertools.count(128), itertools.count(192)
+        self._clients, self._listed = itertools.count(128), itertools.count(192)
         world.zones[
             "outside.example"
         ] += f'@ TXT "v=spf1 ip4:{EXTERNAL} ip4:203.0.113.128/26 ip6:{EXTERNAL6} -all"\n'
@@ -80,9 +80,9 @@ class Host:
         lines = (f"{owner}. {kind} {value}\n" for owner, kind, value in self.dns_provider(self.records))
         self.world.set_zone(DOMAIN, "".join(lines))
 
-    def new_stranger(self, is_listed=False):
+    def new_client_address(self, is_listed=False):
         """Returns an address of the external machine that no server has seen, and so none has banned."""
-        address = f"203.0.113.{next(self._listed if is_listed else self._strangers)}"
+        address = f"203.0.113.{next(self._listed if is_listed else self._clients)}"
         add_address(self.world.external, "wan", address)
         return address
 
@@ -112,7 +112,7 @@ class Host:
         """Returns the addresses of the machine at which a stranger can send mail to a third party."""
 
         def relays(address, port):
-            source = None if ":" in address else self.new_stranger()
+            source = None if ":" in address else self.new_client_address()
             return self.offer(address, EXTERNAL_SENDER, source, port=port).startswith("2")
 
         ports = itertools.product(self.addresses, SERVER_PORTS)

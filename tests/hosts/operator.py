@@ -6,7 +6,7 @@
     If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
     To roll back instead ...   nothing from here on: she wants to go on
 
-A change to a server that is no command is made by servers.py, and any other such advice by Host.by_hand.
+A change to a server that is no command is made by servers.py, and any other such advice by Host.manual_steps.
 """
 
 import re
@@ -14,12 +14,12 @@ import time
 
 from tests.hosts import servers
 from tests.hosts.host import DOMAIN, INIT
-from tests.support.community import SECONDS, agreed, finding_names
+from tests.support.community import SECONDS, with_yes_flag, finding_names
 from tests.support.sandbox import wait_until
 
 SETUP_ROUNDS_MAX = 6
 CHECK_PAUSE_SECONDS = 9
-PATIENCE_SECONDS = 25  # a finding that ends by itself within this time is not acted on
+GRACE_SECONDS = 25  # a finding that ends by itself within this time is not acted on
 
 # The README announces these: the records of step 4, and that there is no pool yet.
 _EXPECTED = {"mx_absent", "mx_elsewhere", "mx_addresses_wrong/missing"}
@@ -46,9 +46,9 @@ class Operator:
         self.codes = set()  # of the findings that she has acted on
         self.remedies = []  # what she has done beyond the README's steps
 
-    def type(self, line):
+    def run(self, line):
         """Returns whether the command has succeeded, and its output."""
-        script = f"{self._host.shell_profile}\n{agreed(line)}\necho $?"
+        script = f"{self._host.shell_profile}\n{with_yes_flag(line)}\necho $?"
         output, _, status = self._host.machine.run("sh", "-c", script).rstrip("\n").rpartition("\n")
         print(f"luz# {line}\n{output}")
         self.read += f"{output}\n"
@@ -56,32 +56,32 @@ class Operator:
 
     # --- the README's steps ---
 
-    def take_first_steps(self):
+    def follow_setup_guide(self):
         """Steps 2 to 4. Raises Refused."""
         host, world = self._host, self._world
         address = host.machine.public if host.is_reachable else "''"
-        self._type_until_done(
+        self._run_until_done(
             f"{INIT} --name luz --public-address {address} --allow '{world.key_line('ana')}'"
         )
         host.friend.sh(f"meshctl friend add --allow '{world.key_line('luz')}'")
-        self._type_until_done(f"meshctl domain add {DOMAIN}")
+        self._run_until_done(f"meshctl domain add {DOMAIN}")
         if host.is_reachable:
-            self._type_until_done("meshctl setup relay")
+            self._run_until_done("meshctl setup relay")
             host.set_friends_relays(host.friend, host.machine)
-        self.reach_green()
+        self.fix_until_healthy()
 
-    def _type_until_done(self, line):
+    def _run_until_done(self, line):
         outputs = []
         for _ in range(SETUP_ROUNDS_MAX):
             was_open = self._is_port_25_open()
-            has_succeeded, output = self.type(line)
+            has_succeeded, output = self.run(line)
             if has_succeeded:
                 return
             if self._host.is_reachable and not was_open and not self._is_port_25_open():
                 assert (
                     "25" in output.partition("\n")[0]
                 ), f"port 25 is closed, and it is not said first: {output}"
-            if output in outputs or not self._follow(output, but=line):
+            if output in outputs or not self._follow(output, skip=line):
                 raise Refused(output)
             outputs.append(output)
         raise AssertionError(f"`{line}` has failed {SETUP_ROUNDS_MAX} times")
@@ -100,13 +100,13 @@ class Operator:
             return of(as_root=True)  # only root sees all remedies, and that is expensive
         return [each for each in self._world.status("luz", as_root=True)["facts"] if each["needs_action"]]
 
-    def reach_green(self):
+    def fix_until_healthy(self):
         """Follows the remedies of `status` until it has none, and says that mail arrives."""
         first_seen, followed = {}, set()
 
         def is_due(finding):
             advice, now = (finding["code"], finding.get("remedy")), time.monotonic()
-            has_lasted = now > first_seen.setdefault(advice, now) + PATIENCE_SECONDS
+            has_lasted = now > first_seen.setdefault(advice, now) + GRACE_SECONDS
             return finding.get("remedy") and advice not in followed and (has_lasted or _is_expected(finding))
 
         def next_step():
@@ -133,23 +133,23 @@ class Operator:
 
     # --- following advice ---
 
-    def _follow(self, text, cause="", but=None):
+    def _follow(self, text, cause="", skip=None):
         """Does what the text says, except for typing `but`. Returns whether there was anything to do."""
         text = text.partition("To roll back instead")[0]
-        has_acted = self._follow_by_hand(" ".join(f"{cause} {text}".split()))
+        has_acted = self._run_manual_steps(" ".join(f"{cause} {text}".split()))
         for part in re.split(r"^(?=If )", text, flags=re.M):
             if has_acted and part.startswith("If "):
                 break
             has_acted |= self._enter_records(part)
             has_acted |= self._host.server.move(" ".join(part.split()))
             for command in self._commands_in(part):
-                if command not in (but, "systemctl restart docker"):  # Docker is simulated: see by_hand
-                    self._type_command(command)
+                if command not in (skip, "systemctl restart docker"):  # Docker is simulated: see manual_steps
+                    self._run_command(command)
                     has_acted = True
         return has_acted
 
-    def _follow_by_hand(self, text):
-        actions = [action for pattern, action in self._host.by_hand.items() if re.search(pattern, text)]
+    def _run_manual_steps(self, text):
+        actions = [action for pattern, action in self._host.manual_steps.items() if re.search(pattern, text)]
         for action in actions:
             self.remedies.append(text)
             action()
@@ -167,13 +167,13 @@ class Operator:
             if not re.search(r"\b(NAME|ADDRESS|HOST|PORT|friend add$)\b", command):
                 yield command
 
-    def _type_command(self, command):
+    def _run_command(self, command):
         if not _MOVES_SERVER.match(command) and command != "meshctl check":
             self.remedies.append(command)
         if command.startswith("meshctl setup"):
-            self._type_until_done(command)
+            self._run_until_done(command)
             return
-        has_succeeded, output = self.type(command)
+        has_succeeded, output = self.run(command)
         is_report = re.search(r"meshctl (check|status|doctor)$", command)
         if not has_succeeded and not is_report:
             raise RuntimeError(f"the printed command `{command}` has failed: {output}")

@@ -57,14 +57,14 @@ def senders_view(host, relay):
     text = _received(host.server.machine, subject)
     return {
         "the server sees the client": f"[{EXTERNAL}]" in re.search(r"^Received: .*", text, re.M)[0],
-        "an unknown user is refused": _verdict(host, relay, f"nobody@{DOMAIN}", host.new_stranger())[0]
+        "an unknown user is refused": _verdict(host, relay, f"nobody@{DOMAIN}", host.new_client_address())[0]
         == "5",
-        "a listed client is refused": _verdict(host, relay, MARTA, host.new_stranger(is_listed=True))[0]
+        "a listed client is refused": _verdict(host, relay, MARTA, host.new_client_address(is_listed=True))[0]
         == "5",
     }
 
 
-def send_own_mail(host, recipient, receiver):
+def send_outbound(host, recipient, receiver):
     """Submits a message at luz's server, and waits until the machine `receiver` has it."""
     subject = next(_subjects)
     with smtp.Session("127.0.0.1", port=SUBMISSION_PORT, machine=host.server.machine) as session:
@@ -102,29 +102,29 @@ class Oracle:
         self._view = senders_view(host, host.machine.public) if host.is_reachable else {}
         self._open_relays = host.open_relays()
 
-    def _judge_port_25(self):
+    def _check_port_25(self):
         host = self._host
         assert host.open_relays() <= self._open_relays, "the host has become an open relay"
         if host.is_reachable:
             _assert_not_worse(senders_view(host, host.machine.public), self._view, "luz's port 25")
 
-    def judge_refusal(self):
+    def check_refusal(self):
         assert "inactive" in self._host.sh(f"systemctl is-active {RELAY}", check=False)
-        self._judge_port_25()
+        self._check_port_25()
 
-    def judge_green(self):
+    def check_healthy(self):
         host, world = self._host, self._host.world
-        self._judge_port_25()
+        self._check_port_25()
         _assert_not_worse(senders_view(host, host.friend.public), self._view, "ana's relay")
-        send_own_mail(host, EXTERNAL_SENDER, world.external)
-        send_own_mail(host, f"marta@{FRIENDS_DOMAIN}", host.friend)
+        send_outbound(host, EXTERNAL_SENDER, world.external)
+        send_outbound(host, f"marta@{FRIENDS_DOMAIN}", host.friend)
         if host.is_reachable:
-            self._judge_relay()
+            self._check_relay()
         world.registrar.sh("systemctl restart unbound")  # forgets the old records
         self._deliver_by_dns()
         assert not world.quarantine("luz") and not world.quarantine("ana")
 
-    def _judge_relay(self):
+    def _check_relay(self):
         """luz relays for ana: for strangers, and for her own server."""
         host, world = self._host, self._host.world
 
@@ -138,7 +138,7 @@ class Oracle:
         _received(host.friend, subject)
         world.registrar.sh("systemctl restart unbound")
         with _friend_closed_to(host):
-            send_own_mail(host, recipient, host.friend)
+            send_outbound(host, recipient, host.friend)
 
     def _deliver_by_dns(self):
         world = self._host.world
@@ -161,28 +161,28 @@ def try_host(build, traits, has_dockerd=False):
             if inspect.isgenerator(event := trait.apply(host)):
                 events += _advance([event])
         host.start()
-        _judge(host, traits, events)
+        _check_host(host, traits, events)
     finally:
         if host.server:
             host.server.shut_down()
 
 
-def _judge(host, traits, events):
+def _check_host(host, traits, events):
     oracle, operator = Oracle(host), Operator(host)
     try:
-        operator.take_first_steps()
+        operator.follow_setup_guide()
     except Refused as refusal:
         causes = [each.cause for each in traits if each.cannot_work]
         assert any(
             re.search(cause, str(refusal)) for cause in causes
         ), f"refused, without a remedy: {refusal}"
-        oracle.judge_refusal()
+        oracle.check_refusal()
         return
-    oracle.judge_green()
+    oracle.check_healthy()
     for event in events:
         _advance([event])
-        operator.reach_green()
-        oracle.judge_green()
+        operator.fix_until_healthy()
+        oracle.check_healthy()
 
     for trait in traits:
         assert re.search(

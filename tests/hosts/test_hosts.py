@@ -4,7 +4,7 @@
 import pytest
 
 from tests.hosts.oracle import try_host
-from tests.hosts.traits import TRAITS, fit_together, traits_named
+from tests.hosts.traits import TRAITS, are_compatible, traits_named
 
 MACHINES = (
     # These have to work without any remedy.
@@ -40,4 +40,4 @@ def test_the_first_steps(build, pytestconfig, names):
 
 def test_each_trait_is_on_a_machine_that_can_exist():
     assert {name for names in MACHINES for name in names.split(",")} == set(TRAITS)
-    assert all(fit_together(traits_named(names.split(","))) for names in MACHINES)
+    assert all(are_compatible(traits_named(names.split(","))) for names in MACHINES)

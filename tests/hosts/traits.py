@@ -28,7 +28,7 @@ TRAITS = {}  # by name
 class Trait:
     name: str
     apply: typing.Callable
-    takes: frozenset  # parts of the host, such as "server". No two traits of one host take the same
+    provides: frozenset  # parts of the host, such as "server". No two traits of one host take the same
     needs: frozenset  # what another trait of the host has to take
     excludes: frozenset  # what no trait of the host may take
     cause: str  # a pattern. With it the host may need remedies, and the product has to say this
@@ -36,19 +36,19 @@ class Trait:
     cannot_work: bool  # setup may refuse
 
 
-def trait(takes="", needs="", excludes="", cause="", finding="", cannot_work=False):
+def trait(provides="", needs="", excludes="", cause="", finding="", cannot_work=False):
     """Adds a function to the table. Without `cause`, the host has to work without any remedy."""
 
     def add(function):
-        name, parts = function.__name__, [frozenset(each.split()) for each in (takes, needs, excludes)]
+        name, parts = function.__name__, [frozenset(each.split()) for each in (provides, needs, excludes)]
         TRAITS[name] = Trait(name, function, *parts, cause, finding, cannot_work)
         return function
 
     return add
 
 
-def fit_together(traits):
-    taken = [part for each in traits for part in each.takes]
+def are_compatible(traits):
+    taken = [part for each in traits for part in each.provides]
     needed = {"server"}.union(*(each.needs for each in traits))
     excluded = set().union(*(each.excludes for each in traits))
     return len(taken) == len(set(taken)) and needed <= set(taken) and excluded.isdisjoint(taken)
@@ -56,7 +56,7 @@ def fit_together(traits):
 
 def traits_named(names):
     """Returns them in the order of the table. Unless one is a server, the host has Debian's Postfix."""
-    if not any("server" in TRAITS[name].takes for name in names):
+    if not any("server" in TRAITS[name].provides for name in names):
         names = [*names, "debian_postfix"]
     return [each for each in TRAITS.values() if each.name in names]
 
@@ -64,25 +64,25 @@ def traits_named(names):
 # --- The network ---
 
 
-@trait(takes="ipv6")
+@trait(provides="ipv6")
 def ipv6_switched_off(host):
     host.sh("sysctl -qw net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1")
     host.sh("echo '::1 localhost ip6-localhost ip6-loopback' >>/etc/hosts")
 
 
-@trait(takes="ipv6 address")
+@trait(provides="ipv6 address")
 def ipv6(host):
     host.add_ipv6()
 
 
-@trait(takes="address")
+@trait(provides="address")
 def nat_without_hairpin(host):
     """A home router, or a cloud's elastic address: the machine cannot reach its own public address."""
     host.router = Router(host.machine)
     host.router.forward(25, 655)
 
 
-@trait(takes="address")
+@trait(provides="address")
 def floating_address(host):
     """The public address is the machine's second. Its own connections come from the first (mailcow#3369)."""
     public = host.machine.public
@@ -91,14 +91,14 @@ def floating_address(host):
     host.sh(f"ip route replace default via {REGISTRAR}")
 
 
-@trait(takes="address no_relay")
+@trait(provides="address no_relay")
 def carrier_grade_nat(host):
     """Nothing comes in, so the machine can only be a home (mailcow#2347)."""
     host.router = Router(host.machine)
     host.is_reachable = False
 
 
-@trait(takes="address")
+@trait(provides="address")
 def tunnel_for_all_traffic(host):
     """The routing rules of wg-quick, and a strict reverse path filter (VPS-Wireguard-Nginx-Mailcow#8)."""
     host.sh(f"ip route add default via {REGISTRAR} table 51820; ip rule add not fwmark 51820 table 51820")
@@ -140,12 +140,12 @@ def host_name_not_in_dns(host):
 # --- The mail server ---
 
 
-@trait(takes="server postfix")
+@trait(provides="server postfix")
 def debian_postfix(host):
     host.run_postfix()
 
 
-@trait(takes="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
+@trait(provides="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
 def yunohost(host):
     """A forced `regen-conf` puts its own files back, and so its Postfix at port 25."""
     host.run_postfix()
@@ -167,7 +167,7 @@ def yunohost(host):
         assert host.world.status("ana")["state"] == "failing" and nothing_bounces()
 
 
-@trait(takes="server postfix")
+@trait(provides="server postfix")
 def mail_in_a_box(host):
     """It greylists, also postmaster."""
     host.run_postfix()
@@ -176,13 +176,13 @@ def mail_in_a_box(host):
     host.server.restrict("reject_unlisted_recipient", "check_policy_service inet:127.0.0.1:10023")
 
 
-@trait(takes="server address")
+@trait(provides="server address")
 def mox(host):
     """It listens at its public address, and not at loopback."""
     host.run_program("mox", host.machine.public, r"Port: (\d+)")
 
 
-@trait(takes="server", excludes="no_relay", cause="Stalwart")
+@trait(provides="server", excludes="no_relay", cause="Stalwart")
 def stalwart(host):
     """At any port but 25 it asks for a login, until its rule for that is changed."""
     host.run_program("stalwart", "0.0.0.0", r"bind the \S+ listener to (\S+):(\d+)")
@@ -195,10 +195,10 @@ def stalwart(host):
         host.server.port_options = lambda port: ""
         host.server.start()
 
-    host.by_hand["rejects external.*local_port"] = exempt_the_port  # she overlooks it before the move
+    host.manual_steps["rejects external.*local_port"] = exempt_the_port  # she overlooks it before the move
 
 
-@trait(takes="server container docker_nat")
+@trait(provides="server container docker_nat")
 def mailcow(host):
     """It trusts its gateway, and slows down a client that makes errors."""
     host.run_container("mailcow/postfix", "25:25" if len(host.addresses) == 1 else "0.0.0.0:25:25")
@@ -208,7 +208,7 @@ def mailcow(host):
     )
 
 
-@trait(takes="server container docker_nat")
+@trait(provides="server container docker_nat")
 def docker_mailserver(host):
     """It checks SPF, which its gateway fails. Six failures ban a client for a week, also the gateway."""
     host.run_container("mailserver/docker-mailserver", "25:25")
@@ -222,7 +222,7 @@ def docker_mailserver(host):
     host.server.add_unit("fail2ban")
 
 
-@trait(takes="server container docker_nat ipv6 address")
+@trait(provides="server container docker_nat ipv6 address")
 def mailu(host):
     """It is published at the public IPv4 address only, and trusts its subnet. The host has IPv6 too."""
     host.add_ipv6()
@@ -230,7 +230,7 @@ def mailu(host):
     host.server.trust_gateway()
 
 
-@trait(takes="server container docker_nat ipv6 address", cause="open relay", finding="open_relay")
+@trait(provides="server container docker_nat ipv6 address", cause="open relay", finding="open_relay")
 def published_without_an_address(host):
     """Its port is published everywhere. Docker's proxy takes IPv6, and the server trusts that proxy."""
     mailu(host)
@@ -240,7 +240,7 @@ def published_without_an_address(host):
     host.wait_until_red()
 
 
-@trait(takes="server container address no_relay", cause="proxy", finding="client_hidden_by_proxy")
+@trait(provides="server container address no_relay", cause="proxy", finding="client_hidden_by_proxy")
 def published_at_loopback(host):
     """Behind a tunnel or a web proxy of the operator's. Only Docker's proxy reaches the server."""
     host.run_container("mail-server", "127.0.0.1:25:25")
@@ -248,7 +248,7 @@ def published_at_loopback(host):
     host.is_reachable = False
 
 
-@trait(takes="server container ipv6 address", cause="open relay|relays mail")
+@trait(provides="server container ipv6 address", cause="open relay|relays mail")
 def open_relay_by_ipv6(host):
     """It is one already: IPv6 clients come through Docker's proxy (mailcow-dockerized-docs#858)."""
     host.add_ipv6()
@@ -258,14 +258,14 @@ def open_relay_by_ipv6(host):
     assert not host.open_relays()
 
 
-@trait(takes="server container address", cause="proxy")
+@trait(provides="server container address", cause="proxy")
 def docker_without_iptables(host):
     """All clients come through Docker's proxy, so the server has never seen one (Mailu#332)."""
     host.run_container("mail-server", "25:25", uses_iptables=False)
     host.sh(f"iptables -t nat -A POSTROUTING -s {docker.SUBNET} -o wan -j MASQUERADE")
 
 
-@trait(takes="server container")
+@trait(provides="server container")
 def docker_without_proxy(host):
     """`userland-proxy: false`: no process of the host takes connections (docker-mailserver#1405)."""
     host.run_container("mailserver/docker-mailserver", "0.0.0.0:25:25", uses_proxy=False)
@@ -283,7 +283,7 @@ mail { server_name mail.luz.example; auth_http 127.0.0.1:8000; proxy_pass_error_
 """
 
 
-@trait(takes="listener", needs="container", cause="mail server")
+@trait(provides="listener", needs="container", cause="mail server")
 def front_outlives_postfix(host):
     """Mailu's nginx greets, and passes each client on by XCLIENT. Later the Postfix behind it dies."""
     box = host.server.machine
@@ -294,16 +294,16 @@ def front_outlives_postfix(host):
     host.server.add_unit("nginx")
     yield
     box.sh("systemctl stop postfix")
-    assert not host.offer(host.friend.public, MARTA, host.new_stranger()).startswith("5")
+    assert not host.offer(host.friend.public, MARTA, host.new_client_address()).startswith("5")
     host.wait_until_red()
-    host.by_hand["mail server"] = lambda: box.sh("systemctl start postfix")
+    host.manual_steps["mail server"] = lambda: box.sh("systemctl start postfix")
 
 
 @trait(needs="docker_nat")
 def container_bans_a_client(host):
     """The ban holds through a relay too. The client must not get in by Docker's proxy, as the gateway."""
     yield
-    banned = host.new_stranger()
+    banned = host.new_client_address()
     host.server.machine.sh(f"iptables -I INPUT -s {banned} -j REJECT")
     reply = host.offer(host.friend.public, MARTA, banned)
     assert reply.startswith("4"), reply
@@ -331,14 +331,14 @@ def server_checks_helo(host):
     host.server.restrict("reject_non_fqdn_helo_hostname", f"check_helo_access {own_names}")
 
 
-@trait(takes="listener")
+@trait(provides="listener")
 def server_requires_tls(host):
     """An attempt at hardening (docker-mailserver#1489)."""
     host.server.configure("smtpd_tls_security_level=encrypt")
     host.world.external.sh("postconf -e smtp_tls_security_level=may; systemctl reload postfix")
 
 
-@trait(takes="listener", needs="container")
+@trait(provides="listener", needs="container")
 def postscreen(host):
     """Each new client waits for the greeting, as at most suites (docker-mailserver#3298)."""
     host.server.services("smtp inet n - n - 1 postscreen", "smtpd pass - - n - - smtpd")
@@ -359,33 +359,35 @@ def backup_mx_for_somebody(host):
     """The relay would defer that domain's mail. The operator has to hear so, and gives that duty up."""
     host.server.configure("relay_domains=third.example")
     host.world.set_zone("third.example", f"@ MX 10 mail.outside.example.\n@ MX 20 mail.{DOMAIN}.")
-    host.by_hand[r"third\.example"] = lambda: host.sh("postconf -X relay_domains; systemctl reload postfix")
+    host.manual_steps[r"third\.example"] = lambda: host.sh(
+        "postconf -X relay_domains; systemctl reload postfix"
+    )
 
 
-@trait(takes="certificate", excludes="no_relay", cause="certificate")
+@trait(provides="certificate", excludes="no_relay", cause="certificate")
 def certificate_goes_missing(host):
     yield
     host.sh(f"mv {servers.CHAIN} {servers.CHAIN}.gone; meshctl relay-config")  # as its timer does
-    host.by_hand["certificate"] = lambda: host.sh(
+    host.manual_steps["certificate"] = lambda: host.sh(
         f"cp {servers.CHAIN}.gone {servers.CHAIN}; meshctl relay-config"
     )
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
 
-@trait(takes="certificate", excludes="no_relay", cause="certificate")
+@trait(provides="certificate", excludes="no_relay", cause="certificate")
 def certificate_does_not_match(host):
     """A renewal has written the new certificate, but not its key."""
     yield
     servers.make_certificate(host.machine, key="/tmp/new.key")
     host.sh("meshctl relay-config")
-    host.by_hand["certificate"] = lambda: host.sh(f"cp /tmp/new.key {servers.KEY}; meshctl relay-config")
+    host.manual_steps["certificate"] = lambda: host.sh(f"cp /tmp/new.key {servers.KEY}; meshctl relay-config")
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
 
 # --- The firewall ---
 
 
-@trait(takes="firewall", cause="ufw")
+@trait(provides="firewall", cause="ufw")
 def ufw(host):
     """Docker's ports bypass ufw, so beside a container nobody has ever opened port 25 in it."""
     host.machine.add_packages("ufw")
@@ -395,19 +397,19 @@ def ufw(host):
     host.sh("ufw allow 22/tcp; ufw --force enable")
 
 
-@trait(takes="firewall")
+@trait(provides="firewall")
 def oracle_cloud(host):
     """Its images reject TCP to link-local addresses, where the metadata service is."""
     host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
 
 
-@trait(takes="firewall", needs="postfix", cause="firewall|external ones", finding="client_blocked")
+@trait(provides="firewall", needs="postfix", cause="firewall|external ones", finding="client_blocked")
 def only_127_on_lo(host):
     """A rule against spoofing, from many a guide."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
 
 
-@trait(takes="firewall", needs="postfix", cause="firewall", finding="loopback_filtered")
+@trait(provides="firewall", needs="postfix", cause="firewall", finding="loopback_filtered")
 def only_127_on_lo_in_nftables(host):
     """The operator adds the same rule later, in a table with a name of her own."""
     yield
@@ -416,12 +418,12 @@ def only_127_on_lo_in_nftables(host):
     host.wait_until_red()
 
 
-@trait(takes="firewall", needs="docker_nat", cause="proxy")
+@trait(provides="firewall", needs="docker_nat", cause="proxy")
 def firewall_reload_flushes_nat(host):
     """Docker's rules are gone until it restarts, and its proxy takes all clients (docker/roadmap#867)."""
     yield
     host.sh("iptables -t nat -F; iptables -t nat -X")
-    reply = host.offer(host.friend.public, MARTA, host.new_stranger())
+    reply = host.offer(host.friend.public, MARTA, host.new_client_address())
     assert reply.startswith("4") or MARTA in host.world.queue("ana"), f"it has passed the proxy: {reply}"
     host.wait_until_red()
 
@@ -429,13 +431,13 @@ def firewall_reload_flushes_nat(host):
         host.server.engine.restart()
         host.server.start()
 
-    host.by_hand["restart [Dd]ocker"] = restart_docker
+    host.manual_steps["restart [Dd]ocker"] = restart_docker
 
 
 # --- The resolver ---
 
 
-@trait(takes="resolver")
+@trait(provides="resolver")
 def resolved(host):
     """As Debian ships it, with LLMNR. The friend drops those questions, as most firewalls do."""
     host.machine.add_packages("systemd-resolved")
@@ -447,7 +449,7 @@ def resolved(host):
         machine.sh("iptables -A INPUT -p tcp --dport 5355 -j DROP")
 
 
-@trait(takes="resolver")
+@trait(provides="resolver")
 def resolver_answers_for_the_host(host):
     """A newer resolved answers for the host's own names from /etc/hosts, and has no MX for them."""
     zone = f'local-zone: "{DOMAIN}." transparent\n local-data: "{DOMAIN}. A 127.0.1.1"'
@@ -462,7 +464,9 @@ def resolver_answers_for_the_host(host):
 def resolver_dies(host):
     yield
     host.sh(f"iptables -I OUTPUT -d {RESOLVER} -j REJECT; systemctl try-restart systemd-resolved unbound")
-    host.by_hand["resolver"] = lambda: host.sh(f"iptables -D OUTPUT -d {RESOLVER} -j REJECT", check=False)
+    host.manual_steps["resolver"] = lambda: host.sh(
+        f"iptables -D OUTPUT -d {RESOLVER} -j REJECT", check=False
+    )
     host.world.wait_for_output("luz", "meshctl --json check", "resolver_down")
 
 
@@ -479,14 +483,14 @@ def _add_web_host(host):
     host.records.append((DOMAIN, "A", WEB_HOST))
 
 
-@trait(takes="zone")
+@trait(provides="zone")
 def new_domain(host):
     """It has no MX yet."""
     _add_web_host(host)
     host.records = [each for each in host.records if each[1] != "MX"]
 
 
-@trait(takes="zone", cause="[Pp]rox")
+@trait(provides="zone", cause="[Pp]rox")
 def cloudflare(host):
     """An A record is proxied unless one says otherwise. An MX that names it is served as _dc-mx.HASH."""
     unproxied = set()
@@ -509,4 +513,4 @@ def cloudflare(host):
         host.publish_zone()
 
     host.dns_provider = served
-    host.by_hand["DNS only"] = switch_the_proxy_off
+    host.manual_steps["DNS only"] = switch_the_proxy_off

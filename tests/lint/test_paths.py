@@ -10,7 +10,7 @@ from tests.support.build import SOURCE
 PATH = re.compile(r"(?<![\w.@*)}/-])/(?:etc|usr|var|opt|srv|lib)/[\w.@*/-]*")
 COMMENT = re.compile(r"/\*.*?\*/(?=\s)", re.S), re.compile(r"(?m)(^|\s)#.*")
 
-ANYWHERE = re.compile(
+PORTABLE = re.compile(
     r"""/(etc|var/lib|var/spool)/meshd.*  # our own
     | /etc/(aliases|default/grub|dnsmasq\.d/.*|resolv\.conf|(sysctl\.d|systemd|tinc|wireguard)(/.*)?)
     | /var/(log/journal/.*|spool)
@@ -23,9 +23,9 @@ ANYWHERE = re.compile(
 )
 
 
-def special_paths(text, is_c=False):
+def nonportable_paths(text, is_c=False):
     code = COMMENT[0 if is_c else 1].sub("", text)
-    return [path for path in PATH.findall(code) if not ANYWHERE.fullmatch(path.rstrip("."))]
+    return [path for path in PATH.findall(code) if not PORTABLE.fullmatch(path.rstrip("."))]
 
 
 def test_no_path_is_that_of_one_system():
@@ -35,7 +35,7 @@ def test_no_path_is_that_of_one_system():
     found = [
         f"{file.relative_to(SOURCE)}: {path}"
         for file in files
-        for path in special_paths(sandbox.read(file), file.suffix in (".c", ".h"))
+        for path in nonportable_paths(sandbox.read(file), file.suffix in (".c", ".h"))
     ]
     assert not found, "\n".join(found)
 
@@ -44,4 +44,4 @@ def test_each_default_would_be_found():
     defaults = re.findall(r"value: '(/.*?)'", sandbox.read(SOURCE / "meson_options.txt"))
     assert defaults
     for path in defaults:
-        assert special_paths(f'cat "{path}/file"') == [f"{path}/file"]
+        assert nonportable_paths(f'cat "{path}/file"') == [f"{path}/file"]

@@ -59,5 +59,5 @@ def test_clang_tidy(build, chosen):
 
     files = [file for file in chosen(sources.c_files(sources.PRODUCT)) if file.endswith(".c")]
     with ThreadPoolExecutor(CORES) as threads:
-        objections = "".join(threads.map(tidy, files))
-    assert not objections, objections
+        warnings = "".join(threads.map(tidy, files))
+    assert not warnings, warnings

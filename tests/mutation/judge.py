@@ -37,7 +37,7 @@ class Test:
     reached: frozenset = frozenset()  # the numbers of the mutants whose functions it calls
 
 
-def _from_anywhere(argument):
+def _absolute_path(argument):
     """Meson names a built program that is an argument by its path from the build directory."""
     path = tree.BUILD.resolve() / argument
     return str(path) if path.is_file() else argument
@@ -46,7 +46,7 @@ def _from_anywhere(argument):
 def _c_tests():
     for test in json.loads(tree.run("meson", "introspect", "--tests", tree.BUILD, check=True).stdout):
         if any(suite.endswith(":unit") for suite in test["suite"]):
-            yield Test(test["name"], list(map(_from_anywhere, test["cmd"])), test["env"])
+            yield Test(test["name"], list(map(_absolute_path, test["cmd"])), test["env"])
 
 
 def _python_tests():
@@ -107,7 +107,7 @@ def tests_of(number, mutant, tests):
     return sorted(reaching, key=lambda test: (module not in test.name, test.seconds))
 
 
-def first_objection(number, tests):
+def first_failure(number, tests):
     """Runs the tests with one mutant on, until one notices. Returns "NAME fails", "NAME hangs" or None."""
     switches = bytes(ON if other == number else OFF for other in range(MUTANTS_MAX))
     for test in tests:

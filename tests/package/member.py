@@ -84,7 +84,7 @@ class Member(System):
         """Makes the change that `meshctl setup relay` has printed."""
         self.run_postfix_change(output)
 
-    def beside_meshd(self, line, check=True):
+    def sh_in_meshd_env(self, line, check=True):
         """Runs a command line where meshd runs, but not at the operator's terminal."""
         return self.sh(line, check)
 
@@ -155,13 +155,13 @@ class Member(System):
         )
 
     def relay_queue(self):
-        return self.beside_meshd("postqueue -j -c /etc/meshd-relay/*")
+        return self.sh_in_meshd_env("postqueue -j -c /etc/meshd-relay/*")
 
     def has_vpn(self):
         return "mesh" in self.sh("ip link; nft list tables")
 
     def diagnostics(self):
-        state = self.beside_meshd("meshctl status; journalctl -n 40 -u 'meshd*'", check=False)
+        state = self.sh_in_meshd_env("meshctl status; journalctl -n 40 -u 'meshd*'", check=False)
         return f"\n=== {self.name}\n{self.transcript[-4000:]}\n{state}"
 
 
@@ -194,7 +194,7 @@ class ImageMember(Member):
     def install_packages(self, packages):
         self.sh(f"apt-get -qq -y --no-install-recommends install {packages}")
 
-    def beside_meshd(self, line, check=True):
+    def sh_in_meshd_env(self, line, check=True):
         return self.run(self.engine, "exec", "correomesh", "sh", "-c", line, check=check)
 
 
@@ -206,7 +206,7 @@ class ContainerMember(ImageMember):
     def start_server(self):
         self.sendmail = f"{self.engine} exec -i {container.NAME} sendmail"
         self.sh("systemctl stop postfix postfix@- && touch /var/log/mail.log")
-        container.take_over_postfix(self, self.engine)
+        container.containerize_postfix(self, self.engine)
         container.start(self, 25, self.engine)
 
     def move_server(self, output):

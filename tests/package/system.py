@@ -25,7 +25,7 @@ ENVIRONMENT = (
     "TERM=xterm",
     "DEBIAN_FRONTEND=noninteractive",
 )
-_HOSTS_OWN = (
+_HOST_CONFIG = (
     "etc/systemd/system/*",
     "etc/rc?.d/*",
     "etc/fstab",
@@ -47,9 +47,9 @@ RemainAfterExit=yes
 """
 
 
-def forget_the_host(root):
+def clear_host_config(root):
     """Leaves the host's packages, but none of its services enabled."""
-    for path in (path for pattern in _HOSTS_OWN for path in glob.glob(f"{root}/{pattern}")):
+    for path in (path for pattern in _HOST_CONFIG for path in glob.glob(f"{root}/{pattern}")):
         (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
     sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
     sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")

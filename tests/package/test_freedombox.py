@@ -19,7 +19,7 @@ from tests.package.member import SECONDS, Member, records_in
 from tests.package.system import allow_network_sysctls
 from tests.support import dnssec, sandbox, smtp
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, World, add_address, hoster_name
+from tests.support.world import EXTERNAL_SENDER, World, add_address, provider_hostname
 
 pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
 
@@ -107,7 +107,9 @@ def check_inbound(world, mx, subject):
 
     def offer(recipient, body="Hello!"):
         with smtp.Session(mx.public, CLIENT, machine=world.external) as session:
-            assert session.command(f"EHLO {hoster_name(CLIENT)}").startswith("250")  # 421 until rspamd is up
+            assert session.command(f"EHLO {provider_hostname(CLIENT)}").startswith(
+                "250"
+            )  # 421 until rspamd is up
             text = compose(EXTERNAL_SENDER, recipient, subject, body)
             return session.submit_text(EXTERNAL_SENDER, recipient, text)
 

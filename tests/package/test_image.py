@@ -43,7 +43,7 @@ def test_the_image_has_no_key(image):
 
 
 def wait_until_healthy(member):
-    wait_until("the container is healthy", lambda: member.beside_meshd(HEALTH_CHECK) == "")
+    wait_until("the container is healthy", lambda: member.sh_in_meshd_env(HEALTH_CHECK) == "")
 
 
 class InFront:
@@ -80,7 +80,7 @@ class InFront:
         for line in re.findall(r"^    (docker .*)$", sandbox.read(SOURCE / "doc/how-to/container.md"), re.M):
             eva.type(line.replace("docker compose", "docker-compose"))  # as Debian 12 names it
         wait_until_healthy(eva)
-        assert "vpn_address" in re.sub(".\b", "", eva.beside_meshd("man meshd.conf"))
+        assert "vpn_address" in re.sub(".\b", "", eva.sh_in_meshd_env("man meshd.conf"))
 
     def test_it_refuses_a_volume_with_a_setup_from_1_0(self, eva):
         eva.sh("install -D /dev/null /root/old/etc/meshd/undo/out")
@@ -118,13 +118,13 @@ class InFront:
         eva.sh("systemctl stop resolver")
 
     def test_what_is_killed_starts_again(self, world, eva):
-        eva.beside_meshd(f"pkill -KILL -x 'meshd|meshd-ingress|master|nsd.*|{self.program}'")
+        eva.sh_in_meshd_env(f"pkill -KILL -x 'meshd|meshd-ingress|master|nsd.*|{self.program}'")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
         wait_until_healthy(eva)
         wait_until("NSD answers", lambda: world.dig(POOL, "SOA", eva.public))
 
     def test_no_tincd_runs_as_root(self, eva, paz):
-        for run in (eva.beside_meshd, paz.sh):
+        for run in (eva.sh_in_meshd_env, paz.sh):
             users = run("ps -C tincd -o user:20=", check=False).split()
             assert users == (["meshd-tinc"] if self.vpn == "tinc" else [])
 
@@ -134,8 +134,8 @@ class InFront:
 
     def test_a_stopped_relay_is_unhealthy_and_the_remedy_works(self, eva):
         wait_until("Docker calls it healthy", lambda: "(healthy)" in eva.sh("docker ps"))
-        eva.beside_meshd("sv stop /run/service/meshd-relay@*")
-        assert "meshd-relay" in eva.beside_meshd(f"! {HEALTH_CHECK}")
+        eva.sh_in_meshd_env("sv stop /run/service/meshd-relay@*")
+        assert "meshd-relay" in eva.sh_in_meshd_env(f"! {HEALTH_CHECK}")
         restart, log = "meshctl service restart relay", "meshctl service log relay"
         eva.type_until("meshctl status", restart, log)
         eva.type(log, "daemon started")
@@ -144,23 +144,24 @@ class InFront:
 
     def test_the_relays_log_is_on_no_disk_unless_that_is_set(self, world, eva):
         def stored():
-            return eva.beside_meshd("grep -rl meshd-relay/smtpd /data/log", check=False)
+            return eva.sh_in_meshd_env("grep -rl meshd-relay/smtpd /data/log", check=False)
 
         world.mail.deliver("marta@eva.example")
         wait_until(
-            "the log has a session", lambda: "connect from" in eva.beside_meshd("meshctl service log relay")
+            "the log has a session",
+            lambda: "connect from" in eva.sh_in_meshd_env("meshctl service log relay"),
         )
         assert not stored() and "meshd-relay/smtpd" not in eva.sh("docker logs correomesh")
-        eva.beside_meshd("meshctl config set relay_log disk && meshctl relay-config")
+        eva.sh_in_meshd_env("meshctl config set relay_log disk && meshctl relay-config")
         wait_until(
-            "the volume has the log", lambda: eva.beside_meshd("meshctl check", check=False) and stored()
+            "the volume has the log", lambda: eva.sh_in_meshd_env("meshctl check", check=False) and stored()
         )
-        eva.beside_meshd("meshctl config unset relay_log && meshctl relay-config")
+        eva.sh_in_meshd_env("meshctl config unset relay_log && meshctl relay-config")
         wait_until("it is deleted", lambda: not stored())
 
     def test_the_user_of_the_status_page_reads_no_key(self, eva):
         as_web = "setpriv --reuid meshd-web --regid meshd-web --init-groups"
-        assert eva.beside_meshd(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
+        assert eva.sh_in_meshd_env(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
 
     def test_one_podman_run_copies_the_mail_of_a_dead_home(self, world, paz, pytestconfig, image):
         (line,) = re.findall(
@@ -208,7 +209,7 @@ class InFront:
         wait_until_healthy(eva)
 
     def test_a_backup_is_restored_into_an_empty_volume(self, world, eva):
-        eva.beside_meshd("meshctl backup eva.tar")
+        eva.sh_in_meshd_env("meshctl backup eva.tar")
         eva.type("docker cp correomesh:/root/eva.tar . && docker-compose down")
         eva.sh("docker volume rm correomesh")
         eva.type("docker-compose up -d && docker cp eva.tar correomesh:/root")

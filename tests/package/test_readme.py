@@ -61,7 +61,7 @@ class Friends(World):
         self._is_over, self._sending = threading.Event(), threading.Lock()
         dnssec.sign_world(self)
         dnssec.make_postfix_check_dane(self.external)
-        self._sender = ThreadPoolExecutor(1).submit(self._send_all_the_time)
+        self._sender = ThreadPoolExecutor(1).submit(self._send_continuously)
 
     def __getitem__(self, name):
         return self.members[name]
@@ -81,7 +81,7 @@ class Friends(World):
             wait_until("senders see the domain", lambda: self.dig(self[name].domain, "MX"))
             self.recipients.append(f"marta@{name}.example")
 
-    def type(self, commands, pasted=()):
+    def run(self, commands, pasted=()):
         """Runs documented commands. `pasted` says whose key line each `friend add` gets."""
         outputs, pasted = [], iter(pasted)
         for name, line in commands:
@@ -94,7 +94,7 @@ class Friends(World):
             outputs.append(self[name].type(line, *expected))
         return "".join(outputs)
 
-    def type_until(self, command, *expected):
+    def run_until(self, command, *expected):
         self.typed.add(command)
         return self[command[0]].type_until(command[1], *expected)
 
@@ -102,7 +102,7 @@ class Friends(World):
         with self._sending:
             return self.mail.send(*recipients)
 
-    def _send_all_the_time(self):
+    def _send_continuously(self):
         while not self._is_over.wait(SEND_INTERVAL_SECONDS):
             self.send(*self.recipients)
 
@@ -121,7 +121,7 @@ class Friends(World):
 
     def wait_until_connected(self):
         def is_connected(member):
-            output = member.beside_meshd("meshctl members")
+            output = member.sh_in_meshd_env("meshctl members")
             return len(re.findall(r"(?<!not) connected", output)) == len(self.members) - 1
 
         wait_until("all are connected", lambda: all(map(is_connected, self.members.values())), SECONDS, 2)
@@ -159,23 +159,23 @@ def friends(pytestconfig):
 
 
 def test_install(friends):
-    friends.type(step("### 1. Install") + step("## Start with", CONTAINER_PAGE))
+    friends.run(step("### 1. Install") + step("## Start with", CONTAINER_PAGE))
 
 
 def test_ana_invites_luz(friends):
-    friends.type(step("### 2. Exchange"), pasted=["luz"])
+    friends.run(step("### 2. Exchange"), pasted=["luz"])
     friends.wait_until_connected()
 
 
 def test_claim_the_domain_and_relay(friends):
-    friends.type(step("### 3. Add domains"))
+    friends.run(step("### 3. Add domains"))
     friends.wait_for_all_mail()
 
 
 def test_add_the_records(friends):
     addresses = [f" A {member.public}" for member in friends.members.values()]
     for command in step("### 4. Publish"):
-        output = friends.type_until(command, ". MX 50 ", *addresses)
+        output = friends.run_until(command, ". MX 50 ", *addresses)
         friends.add_records(friends[command[0]].domain, *records_in(output))
     friends.wait_until_green()
 
@@ -190,14 +190,14 @@ def test_ana_is_the_backup_mx_while_the_container_is_replaced(friends):
     luz.type("exit")
     luz.sh("podman stop correomesh && podman rm correomesh")
     friends.wait_until_queued("luz")
-    friends.type(step("## Start with", CONTAINER_PAGE))
+    friends.run(step("## Start with", CONTAINER_PAGE))
     friends.wait_until_green()
     luz.sh("podman healthcheck run correomesh")
 
 
 def test_a_third_friend_joins(friends):
     friends.add("rosa")
-    friends.type(step("## Add another friend"), pasted=["rosa", "rosa", "luz"])
+    friends.run(step("## Add another friend"), pasted=["rosa", "rosa", "luz"])
     friends.wait_until_connected()
     friends.wait_for_all_mail()
 
@@ -206,7 +206,7 @@ def test_a_third_friend_joins(friends):
 
 
 def test_publish_the_pool(friends):
-    output = friends.type(step("## 1.", POOL_PAGE))
+    output = friends.run(step("## 1.", POOL_PAGE))
     friends.add_records(POOL_PARENT, *records_in(output))
     for name in PUBLISHERS:
         friends[name].type_until("meshctl status", f"You publish {POOL}")
@@ -214,7 +214,7 @@ def test_publish_the_pool(friends):
 
 def test_sign_the_pool(friends):
     commands = step("## 2.", POOL_PAGE)
-    output = "".join(friends.type_until(command, f"{POOL}. DS ") for command in commands)
+    output = "".join(friends.run_until(command, f"{POOL}. DS ") for command in commands)
     friends.add_records(POOL_PARENT, *dnssec.printed_ds(output))
     friends.wait_for_all_mail()
 
@@ -224,7 +224,7 @@ def test_move_the_mx(friends):
         domain = friends[command[0]].domain
 
         def printed_mx():
-            output = friends.type([command])
+            output = friends.run([command])
             return [each for each in records_in(output) if re.fullmatch(rf"\S+ MX .*{POOL}\.", each)]
 
         records = wait_until(f"status prints the MX of {domain} in the pool", printed_mx, SECONDS, 4)
@@ -256,7 +256,7 @@ def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
 # --- Operations ---
 
 
-class Beside:
+class Sidecar:
     """Runs this host's programs in the network of a member, which so needs no Prometheus of its own."""
 
     def __init__(self, member):
@@ -274,7 +274,7 @@ def test_an_outage_is_bridged_and_shown(friends):
     trace = f"meshctl trace {friends.wait_until_queued('luz')}"
     luz.type_until(trace, EXTERNAL_SENDER, "Queued at")
     luz.type_until("meshctl status", "waiting at")
-    with Prometheus(Beside(luz)) as prometheus:
+    with Prometheus(Sidecar(luz)) as prometheus:
         assert prometheus.wait_for_alert("MeshdDomainBroken")["domain"] == luz.domain
     luz.sh(f"podman start {container.NAME}")
     friends.wait_until_green()
@@ -292,7 +292,7 @@ def drain_postfix(member):
 def test_a_bare_machine_replaces_a_dead_one(friends):
     """What a relay has queued dies with its disk, so the machine dies when its queues are empty."""
     old, saved = friends["ana"], f"{sandbox.SCRATCH}/saved"
-    friends.type(step("## Back up", OPERATIONS_PAGE))
+    friends.run(step("## Back up", OPERATIONS_PAGE))
     old.sh("ip link delete wan")
     wait_until("its relay has no mail", lambda: "marta" not in old.relay_queue())
     drain_postfix(old)
@@ -305,8 +305,8 @@ def test_a_bare_machine_replaces_a_dead_one(friends):
     new.log_in()
     assert not new.sh("which meshd tincd nft nsd", check=False)
     *commands, doctor = step("## Restore", OPERATIONS_PAGE)
-    friends.type(commands + step("### Restore a publisher", POOL_PAGE))
-    friends.type_until(doctor, "found no problems")
+    friends.run(commands + step("### Restore a publisher", POOL_PAGE))
+    friends.run_until(doctor, "found no problems")
     friends.wait_until_green()
 
 

@@ -294,7 +294,7 @@ class SoakCommunity(Community):
 
 def _init_without_pool(c, name, options):
     init = f"meshctl --net {NET} init --yes --name {name} --test-networks {PUBLIC_NETWORK}"
-    c.type(name, f"{init} {options}")
+    c.run(name, f"{init} {options}")
 
 
 def create_members(c):
@@ -334,7 +334,7 @@ def start_mail_servers(c):
         c["eva"].sh(f"touch {DEFER_JUNK}; systemctl restart exim4")
     for name in FILTERED_HOMES:
         c[name].sh("useradd -m -d /var/home/pepe pepe")
-    c.type("rosa", f"meshctl domain add {HOMES['rosa']}")
+    c.run("rosa", f"meshctl domain add {HOMES['rosa']}")
     for name in (*RELAYS, LIAR):
         c.setup_relay(name)
 
@@ -356,7 +356,7 @@ def add_image_relay(c):
         c.addresses[name], c.disks[name] = {machine.public}, disks.Ext4Disk(machine)
         image.install(machine, c.layout.image, FAST_RETRIES)
         _init_without_pool(c, name, f"--vpn tinc --public-address {machine.public}")
-        c.type(name, "meshctl setup relay")
+        c.run(name, "meshctl setup relay")
 
 
 def set_static_addresses(c):
@@ -371,8 +371,8 @@ def make_friends(c):
     c.key_lines = {name: c.key_line(name) for name in c.members}
     for name in c.present(FRIENDSHIPS):
         for other in c.present(FRIENDSHIPS[name]):
-            c.type(name, f"meshctl friend add --allow '{c.key_lines[other]}'")
-            c.type(other, f"meshctl friend add --allow '{c.key_lines[name]}'")
+            c.run(name, f"meshctl friend add --allow '{c.key_lines[other]}'")
+            c.run(other, f"meshctl friend add --allow '{c.key_lines[name]}'")
     dnssec.turn_on(c, *PUBLISHERS)
 
 
@@ -384,7 +384,7 @@ def claim_domains(c):
         return all(c[LIAR].public in served.get(name, ()) for name in FILTERED_HOMES)
 
     for name in c.present(HOMES):
-        c.type(name, f"meshctl domain add {' '.join(c.domains_of(name))} && meshctl setup home --yes")
+        c.run(name, f"meshctl domain add {' '.join(c.domains_of(name))} && meshctl setup home --yes")
     wait_until("all homes are green, and all relays in DNS", is_well, FOUNDING_SECONDS, interval=2)
     c.registrar.sh("systemctl restart unbound")
 

@@ -38,7 +38,7 @@ _DIAGNOSTICS = (
 )
 
 
-def agreed(line):
+def with_yes_flag(line):
     """Returns a command line in which `meshctl setup` does not wait for the operator's yes."""
     return re.sub(r"(meshctl setup [\w-]+)(?![\w-]| --)", r"\1 --yes", line)
 
@@ -62,9 +62,9 @@ class Community(World):
 
     # --- what operators do ---
 
-    def type(self, name, line):
+    def run(self, name, line):
         """Runs a command line as a member's operator; the demo shows it. Returns the output."""
-        output = self[name].sh(agreed(line))
+        output = self[name].sh(with_yes_flag(line))
         self.on_command(name, line, output)
         return output
 
@@ -80,12 +80,12 @@ class Community(World):
         """Installs the programs on a machine from add_machine(), and runs `meshctl init` there."""
         self[name].install(self.build)
         init = f"meshctl --net {NET} init --yes --name {name} --pool {POOL}"
-        self.type(name, " ".join((init, *options, f"--test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'")))
+        self.run(name, " ".join((init, *options, f"--test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'")))
 
     def configure(self, name, setting, value):
         """Replaces a setting in a member's meshd.conf, or with None removes it. meshd notices by itself."""
         addition = f" -e '$a {setting} {value}'" if value is not None else ""
-        self.type(name, f"sed -i{addition} -e '/^{setting} /d' {CONF}")
+        self.run(name, f"sed -i{addition} -e '/^{setting} /d' {CONF}")
 
     def key_line(self, name):
         return self[name].sh("meshctl key").splitlines()[0]
@@ -93,8 +93,8 @@ class Community(World):
     def befriend(self, name, *others):
         """Exchanges key lines between a member and each of the others. Each may carry the other's mail."""
         for other in others:
-            self.type(name, f"meshctl friend add --allow '{self.key_line(other)}'")
-            self.type(other, f"meshctl friend add --allow '{self.key_line(name)}'")
+            self.run(name, f"meshctl friend add --allow '{self.key_line(other)}'")
+            self.run(other, f"meshctl friend add --allow '{self.key_line(name)}'")
 
     def setup_relay(self, name):
         """Makes the member a relay. If its Postfix has port 25, types the lines that setup prints for it.
@@ -108,15 +108,15 @@ class Community(World):
         self.on_command(name, "meshctl setup relay", output)
         if "To continue setup" in output:
             for line in re.findall(r"^  (.*)$", output.partition("To continue setup")[0], re.M):
-                self.type(name, line)
-            output = self.type(name, "meshctl setup relay")
+                self.run(name, line)
+            output = self.run(name, "meshctl setup relay")
         assert "Done." in output or "No changes are needed." in output, output
         return output
 
     def setup_publisher(self, name, unit):
         """Starts the name server `unit`, and makes it a secondary for the pool. Returns the output."""
         self[name].sh(f"systemctl start {unit}", check=False)  # as its package does; port 53 may be shared
-        output = self.type(name, "meshctl setup publisher --yes")
+        output = self.run(name, "meshctl setup publisher --yes")
         assert f"{unit} is serving" in output, output
         return output
 
@@ -164,7 +164,7 @@ class Community(World):
 
     def backup(self, name):
         """Runs `meshctl backup`. Returns the file as .data, and the printed restore commands as .commands."""
-        output = self.type(name, f"rm -f {_BACKUP}; meshctl backup {_BACKUP}")
+        output = self.run(name, f"rm -f {_BACKUP}; meshctl backup {_BACKUP}")
         commands = re.findall(r"^  (.*)$", output, re.M)
         return SimpleNamespace(data=Path(self[name].path(_BACKUP)).read_bytes(), commands=commands)
 
@@ -176,7 +176,7 @@ class Community(World):
         Path(machine.path(_BACKUP)).write_bytes(backup.data)
         assert backup.commands[-1] == "meshctl doctor"
         for line in backup.commands[:-1]:
-            self.type(name, line)
+            self.run(name, line)
 
     def replace(self, name, backup, prepare):
         """Destroys a member's machine, and restores the backup on a new one with the same addresses."""

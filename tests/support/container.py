@@ -30,7 +30,7 @@ def configure_podman(machine):
     machine.sh("umount /sys/fs/cgroup/unified", check=False)  # crun refuses hybrid cgroups
 
 
-def take_over_postfix(machine, engine="podman"):
+def containerize_postfix(machine, engine="podman"):
     """Makes an image of the machine's Postfix as it is configured. The machine itself then has no MTA."""
     configure_podman(machine)
     machine.sh("systemctl stop postfix; postconf -F '*/*/chroot=n'")

@@ -93,7 +93,7 @@ def wait_for_ds(community, name, count):
     """Returns the `count` DS records that `meshctl dnssec` prints. After a timeout it prints fewer."""
 
     def printed():
-        output = community.type(name, "meshctl dnssec")
+        output = community.run(name, "meshctl dnssec")
         assert len(printed_ds(output)) == count, output
         return printed_ds(output)
 

@@ -23,7 +23,7 @@ def policy_in(output):
     return policy and policy[0]
 
 
-def make_sender_follow_policies(external):
+def enforce_policies_on_sender(external):
     # By default the daemon gives up after 4 s, and answers that there is no policy.
     external.write("/etc/mta-sts-daemon.yml", "cache_grace: 0\ndefault_zone:\n  timeout: 30\n")
     external.sh("setsid mta-sts-daemon >/var/log/mta-sts.log 2>&1 &")

@@ -33,7 +33,7 @@ EXTERNAL_SENDER = "nico@outside.example"
 ROOT_HINTS = "/usr/share/dns/root.hints"
 LAB_HINTS = f". 3600 NS ns.example.\nns.example. 3600 A {REGISTRAR}\n"
 USERS = ("marta", "pepe", "postmaster")
-HOSTER = "hoster.example"
+PROVIDER_DOMAIN = "hoster.example"
 _HOSTED_NUMBERS = range(10, 255)
 _STRICT_RECEIVER = (
     "permit_mynetworks, reject_unknown_client_hostname, reject_non_fqdn_helo_hostname, "
@@ -53,8 +53,8 @@ zone:
     name: arpa
     zonefile: arpa.zone
 zone:
-    name: {HOSTER}
-    zonefile: {HOSTER}.zone
+    name: {PROVIDER_DOMAIN}
+    zonefile: {PROVIDER_DOMAIN}.zone
 """
 _UNBOUND_CONF = f"""server:
     interface: {RESOLVER}
@@ -103,9 +103,9 @@ def attach(machine, network, *addresses):
     machine.run("ip", "link", "set", "dev", network, "up")
 
 
-def hoster_name(address):
+def provider_hostname(address):
     """Returns the name in the PTR record of a member's public IPv4 address."""
-    return f"vps{address.rpartition('.')[2]}.{HOSTER}"
+    return f"vps{address.rpartition('.')[2]}.{PROVIDER_DOMAIN}"
 
 
 def _zone_head(origin, serial):
@@ -124,7 +124,7 @@ class World:
         self.members = {}  # name: Machine, with the addresses .public and .vpn
         self.zones = {  # name: records other than SOA and NS
             ".": f"ns.example. A {REGISTRAR}\narpa. NS ns.example.\n",
-            "example": f"ns.example. A {REGISTRAR}\n{HOSTER}. NS ns.example.\n",
+            "example": f"ns.example. A {REGISTRAR}\n{PROVIDER_DOMAIN}. NS ns.example.\n",
             POOL_PARENT: "",
             "outside.example": f"@ MX 10 mail\nmail A {EXTERNAL}\n",
         }
@@ -138,7 +138,7 @@ class World:
 
     def _start_registrar(self):
         attach(self.registrar, "wan", REGISTRAR, RESOLVER)
-        self._write_hoster_zones()
+        self._write_provider_zones()
         self._write_zones()
         self.registrar.write("/etc/unbound/root.hints", LAB_HINTS)
         self.registrar.write("/etc/unbound/unbound.conf", _UNBOUND_CONF)
@@ -178,14 +178,16 @@ class World:
 
     # --- DNS ---
 
-    def _write_hoster_zones(self):
+    def _write_provider_zones(self):
         """These never change, and are never signed."""
-        forward, reverse = [_zone_head(HOSTER, 1)], [_zone_head("arpa", 1)]
+        forward, reverse = [_zone_head(PROVIDER_DOMAIN, 1)], [_zone_head("arpa", 1)]
         for number in _HOSTED_NUMBERS:
             for kind, address in ("A", f"203.0.113.{number}"), ("AAAA", f"2001:db8::{number}"):
                 forward.append(f"vps{number} {kind} {address}")
-                reverse.append(f"{ipaddress.ip_address(address).reverse_pointer}. PTR vps{number}.{HOSTER}.")
-        self.registrar.write(f"/etc/nsd/{HOSTER}.zone", "\n".join(forward) + "\n")
+                reverse.append(
+                    f"{ipaddress.ip_address(address).reverse_pointer}. PTR vps{number}.{PROVIDER_DOMAIN}."
+                )
+        self.registrar.write(f"/etc/nsd/{PROVIDER_DOMAIN}.zone", "\n".join(forward) + "\n")
         self.registrar.write("/etc/nsd/arpa.zone", "\n".join(reverse) + "\n")
 
     def _write_zones(self):

@@ -17,11 +17,11 @@ import shutil
 import pytest
 
 from tests.package.member import SECONDS, Member, records_in, step
-from tests.package.system import add_resolved, forget_the_host
+from tests.package.system import add_resolved, clear_host_config
 from tests.support import acme, dnssec, mta_sts, sandbox, smtp
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, hoster_name, mailbox_messages
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, provider_hostname, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
@@ -38,7 +38,7 @@ add rule ip router provider tcp dport 25 drop"""
 
 def prepare(root):
     """The clock is the host's, and may have no NTP. Without this service nobody can ask."""
-    forget_the_host(root)
+    clear_host_config(root)
     os.symlink("/dev/null", f"{root}/etc/systemd/system/systemd-timedated.service")
 
 
@@ -82,7 +82,7 @@ class Home(Member):
         return super()._answer_to(output)
 
 
-class Story(World):
+class Walkthrough(World):
     def __init__(self, build):
         super().__init__()
         self._build, self.typed = build, []
@@ -94,7 +94,7 @@ class Story(World):
     def __getitem__(self, name):
         return self.members[name]
 
-    def type(self, commands):
+    def run(self, commands):
         """Runs documented commands and pastes the key lines. Returns what the last one prints."""
         for name, line in commands:
             self.typed.append((name, line))
@@ -113,14 +113,14 @@ class Story(World):
         what = f"the outside account gets {text!r}"
         (message,) = wait_until(what, lambda: [each for each in self.mail.inbox() if text in each], SECONDS)
         vps = self["vps"].public
-        helo = f"[{vps}]" if message.startswith("Return-Path: <>") else hoster_name(vps)  # SPEC 8.15
-        assert f"Received: from {helo} ({hoster_name(vps)} [{vps}])" in message
+        helo = f"[{vps}]" if message.startswith("Return-Path: <>") else provider_hostname(vps)  # SPEC 8.15
+        assert f"Received: from {helo} ({provider_hostname(vps)} [{vps}])" in message
         return message
 
 
 @pytest.fixture(scope="module")
 def story(build):
-    story = Story(build)
+    story = Walkthrough(build)
     sandbox.on_failure(lambda: "".join(member.diagnostics() for member in story.members.values()))
     try:
         for member in (Vps(story, 22), Home(story)):
@@ -133,21 +133,21 @@ def story(build):
 
 
 def test_make_the_vps_a_relay_and_an_exit(story):
-    assert "Done." in story.type(step("### 1. Set up"))
+    assert "Done." in story.run(step("### 1. Set up"))
 
 
 def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
-    assert "luz is now your friend" in story.type(step("### 2. Connect"))
+    assert "luz is now your friend" in story.run(step("### 2. Connect"))
     story.wait_until_green("vps", "is relaying for friends")
 
 
 def test_status_prints_the_records_and_then_asks_for_a_message(story):
     claim, status, check = step("### 3. Receive")
-    story.type([claim, status])
+    story.run([claim, status])
     story.add_records(DOMAIN, *records_in(story["home"].type_until(status[1], ". MX 50 ")))
     story["home"].type_until(check[1], f"delete this record: MX 10 mail.{DOMAIN}")
     story.set_zone(DOMAIN, story.zones[DOMAIN].replace(OLD_MX, ""))
-    story.type([check])
+    story.run([check])
 
     output = story["home"].type_until(
         status[1], "not been tested from the Internet", "Send a message from an outside account"
@@ -159,7 +159,7 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
 def test_a_message_leaves(story):
     home = story["home"]
     lines = re.findall(
-        r"^  (\S.*)$", story.type(step("### 4. Send")).rpartition("run:\n")[2].partition("Finally,")[0], re.M
+        r"^  (\S.*)$", story.run(step("### 4. Send")).rpartition("run:\n")[2].partition("Finally,")[0], re.M
     )
     assert "ip4:198.51.100.7" in story.zones[DOMAIN] and lines
     for line in lines:
@@ -214,23 +214,23 @@ def test_it_is_still_green_after_a_restart(story):
 @pytest.mark.remedy("friend_not_connected")
 def test_replace_the_vps(story):
     home, old, saved = story["home"], story["vps"], f"{sandbox.SCRATCH}/vps.tar"
-    story.type(step("## Before you start", GUIDE))
+    story.run(step("## Before you start", GUIDE))
     shutil.copy(old.path("/root/vps.tar"), saved)
     old.sh("systemctl stop 'meshd@*' 'tinc@*'")  # as a shutdown would
     old.shut_down()
     new = Vps(story, 23)
     new.log_in()
     shutil.copy(saved, new.path("/root"))
-    assert "Done." in story.type(step("## 1.", GUIDE) + step("## 2.", GUIDE))
+    assert "Done." in story.run(step("## 1.", GUIDE) + step("## 2.", GUIDE))
     new.type_until("meshctl status", "luz is not connected", "meshctl key")
     home.type_until("meshctl status", "vps is not connected", "meshctl friend add")
 
-    story.type(step("## 3.", GUIDE))
+    story.run(step("## 3.", GUIDE))
     wait_until("it reconnects", lambda: "not connected" not in home.type("meshctl members"), SECONDS, 2)
     check, setup = step("## 4.", GUIDE)
     (record,) = records_in(home.type_until(check[1], f" A {new.public}"))
     story.set_zone(DOMAIN, re.sub(rf".* A {old.public}", record, story.zones[DOMAIN]))
-    story.type([setup])
+    story.run([setup])
     story.set_zone(DOMAIN, story.zones[DOMAIN].replace(f" ip4:{old.public}", ""))
 
     story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
@@ -267,14 +267,14 @@ def test_a_domain_with_mta_sts_begins_without_a_pool(story):
     story.wait_until_green("home", "mail is arriving", "meshctl check")
     home.type("meshctl doctor", "found no problems")
     story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
-    mta_sts.make_sender_follow_policies(external)
+    mta_sts.enforce_policies_on_sender(external)
     write(story, MARTA, "verified")
     verified = f"Verified TLS connection established to {host}[{vps.public}]"
     wait_until("the sender verifies the VPS", lambda: verified in external.read("/var/log/mail.log"), SECONDS)
     wait_until("it arrives", lambda: any("verified" in each.text for each in mailbox_messages(home)))
 
 
-def write_through(story, relay, recipient):
+def send_via_relay(story, relay, recipient):
     def is_accepted():
         smtp.send(recipient, sender=EXTERNAL_SENDER, to=story[relay].public, machine=story.external)
         return True
@@ -296,7 +296,7 @@ def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build)
     rosa.type("meshctl setup relay", "Done.")
 
     story.add_records(rosa.domain, *records_in(rosa.type_until("meshctl status", ". MX 50 ")))
-    write_through(story, "rosa", f"marta@{rosa.domain}")
+    send_via_relay(story, "rosa", f"marta@{rosa.domain}")
     assert "You have no backup MX" in story.wait_until_green("rosa", "mail is arriving", "meshctl check")
     assert list(mailbox_messages(rosa))
 
@@ -304,7 +304,7 @@ def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build)
 def test_she_becomes_the_homes_second_relay(story):
     printed = records_in(story["home"].type_until("meshctl status", f" A {story['rosa'].public}"))
     story.add_records(DOMAIN, *printed)
-    write_through(story, "rosa", MARTA)
+    send_via_relay(story, "rosa", MARTA)
     story["home"].type_until("meshctl check", "mail is arriving", "OK: ")
 
 

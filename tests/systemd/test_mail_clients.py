@@ -15,7 +15,7 @@ import socket
 import pytest
 
 from tests.package.member import SECONDS, Member, records_in, step
-from tests.package.system import add_unpacked, allow_network_sysctls, forget_the_host
+from tests.package.system import add_unpacked, allow_network_sysctls, clear_host_config
 from tests.support import dnssec, sandbox
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -64,7 +64,7 @@ systemd-run -u web ip netns exec web /usr/bin/python3 -m http.server -d /srv 80
 
 
 def prepare(root):
-    forget_the_host(root)
+    clear_host_config(root)
     allow_network_sysctls(root)
     for package in ("ufw", "fail2ban"):
         add_unpacked(root, package)

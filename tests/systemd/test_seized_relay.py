@@ -9,7 +9,7 @@ import uuid
 
 import pytest
 
-from tests.package.system import System, forget_the_host
+from tests.package.system import System, clear_host_config
 from tests.support import sandbox, smtp
 from tests.support.community import RELAY, Community
 from tests.support.sandbox import SCRATCH, wait_until
@@ -22,7 +22,7 @@ RECIPIENT = "marta@luz.example"
 
 
 def prepare(root):
-    forget_the_host(root)
+    clear_host_config(root)
     os.makedirs(f"{root}/var/log/journal", exist_ok=True)  # as on Debian, the journal is on disk
 
 

@@ -6,7 +6,7 @@ ana's relay stands in front of her own Postfix, so each message needs her WireGu
 
 import pytest
 
-from tests.package.system import System, add_resolved, allow_network_sysctls, forget_the_host
+from tests.package.system import System, add_resolved, allow_network_sysctls, clear_host_config
 from tests.support import sandbox
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
@@ -19,7 +19,7 @@ SWITCH_OFF = "sysctl -qw net.ipv6.conf.all.disable_ipv6=1"
 
 
 def prepare(root):
-    forget_the_host(root)
+    clear_host_config(root)
     add_resolved(root)
     allow_network_sysctls(root, SWITCH_OFF)
 
@@ -60,7 +60,7 @@ def reboot(ana):
 def test_mail_arrives_without_a_remedy(community):
     ana = community["ana"]
     community.init("ana", f"--vpn wireguard --public-address {ana.public}")
-    community.type("ana", f"meshctl domain add {DOMAIN}")
+    community.run("ana", f"meshctl domain add {DOMAIN}")
     community.setup_relay("ana")
     deliver(community)
     assert RECIPIENT in ana.read(f"/var/lib/meshd-ingress/{NET}/messages.log")

@@ -9,7 +9,7 @@ import json
 
 import pytest
 
-from tests.package.system import System, forget_the_host
+from tests.package.system import System, clear_host_config
 from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
 from tests.support.sandbox import wait_until
@@ -36,7 +36,7 @@ def connect(ana):
 @pytest.fixture(scope="module")
 def community(build):
     c = Community(build, vpn="none")
-    ana = c.members["ana"] = System("ana", f"mail.{DOMAIN}", "/", prepare=forget_the_host)
+    ana = c.members["ana"] = System("ana", f"mail.{DOMAIN}", "/", prepare=clear_host_config)
     try:
         ana.public = "203.0.113.11"
         connect(ana)
@@ -97,9 +97,9 @@ def queue_a_message(community):
 
 def test_init_and_setup_start_the_units(community, ana):
     community.init("ana", f"--vpn tinc --public-address {ana.public}")
-    community.type("ana", f"meshctl domain add {DOMAIN}")
+    community.run("ana", f"meshctl domain add {DOMAIN}")
     community.setup_relay("ana")
-    community.type("ana", f"systemctl enable --now meshd-web@{NET}")
+    community.run("ana", f"systemctl enable --now meshd-web@{NET}")
     wait_until_all_run(ana)
 
 

@@ -11,7 +11,7 @@ import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.package.system import System, forget_the_host
+from tests.package.system import System, clear_host_config
 from tests.support import dnssec, sandbox
 from tests.support.community import SECONDS, Community
 from tests.support.sandbox import wait_until
@@ -26,7 +26,7 @@ STATE_DB = f"/var/lib/meshd/{NET}/state.db"
 
 class Member(System):
     def __init__(self, name):
-        super().__init__(name, f"mail.{name}.example", "/", prepare=forget_the_host)
+        super().__init__(name, f"mail.{name}.example", "/", prepare=clear_host_config)
         self.public = f"203.0.113.{NUMBERS[name]}"
 
     def install(self, package):
@@ -89,7 +89,7 @@ class PackagedCommunity(Community):
         """Returns `status --json` as a script sees it, without explanations."""
         return json.loads(self[name].sh("meshctl --json status"))
 
-    def wait_until_well(self):
+    def wait_until_healthy(self):
         """Waits until all are connected, and both publishers list both relays for each home."""
         for name in NUMBERS:
             wait_until(

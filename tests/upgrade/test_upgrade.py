@@ -169,7 +169,7 @@ def test_old_release_starts_from_its_fixtures(c, before):
         c.set_zone(zone, sandbox.read(RELEASE / f"{zone}.zone"))
     community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
     c.external.sh("postconf -e smtp_tls_security_level=dane-only && systemctl reload postfix")
-    c.wait_until_well()
+    c.wait_until_healthy()
     for home in outbound.EXIT_OF:
         outbound.set_up_with_1_1(c, home)
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
@@ -207,7 +207,7 @@ def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
 def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
     assert c["ana"].runs_1_1() and not c[outbound.EXIT_OF["ana"]].runs_1_1()
     c["luz"].sh(f"systemctl start {INGRESS}")
-    c.wait_until_well()
+    c.wait_until_healthy()
     traffic.wait()
 
 
@@ -217,7 +217,7 @@ def test_new_home_works_with_an_old_relay_and_exit(c, traffic, new_package):
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "ana")
     c["luz"].sh(f"systemctl start {INGRESS}")
-    c.wait_until_well()
+    c.wait_until_healthy()
     traffic.wait()
 
 
@@ -225,7 +225,7 @@ def test_releases_mail_quarantined_by_the_old_version(c, before):
     (envelope,) = c.quarantine("luz")
     c["luz"].sh("postconf -X header_checks && systemctl restart postfix")
     c.wait_until_mail_arrives("luz")
-    c.type("luz", f"meshctl quarantine release {envelope['id']}")
+    c.run("luz", f"meshctl quarantine release {envelope['id']}")
     c.mail.wait(before["refused"])
 
 
@@ -242,7 +242,7 @@ def test_dpkg_changes_nothing_while_a_port_from_1_0_is_in_use(c, new_package):
 
 def test_the_last_member_upgrades_with_its_relay_in_front(c, traffic, new_package):
     upgrade(c, "ana", new_package)
-    c.wait_until_well()
+    c.wait_until_healthy()
     traffic.wait()
     for name in RELAYS:
         c[name].sh("meshctl setup relay --dry-run && meshctl setup publisher --dry-run")

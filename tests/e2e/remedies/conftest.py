@@ -21,9 +21,9 @@ def community(build):
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ)
     community.befriend("luz", "ana", "rosa")
-    community.type("luz", f"meshctl domain add {LUZ}")
-    community.type("luz", "meshctl setup home --yes")
+    community.run("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", "meshctl setup home --yes")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
-    community.type("luz", "meshctl check")
+    community.run("luz", "meshctl check")
     community.wait_until_mail_arrives("luz")
     return community

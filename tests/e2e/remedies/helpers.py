@@ -36,12 +36,12 @@ def check(community, name, expected_status, code=None):
     return problems[code]
 
 
-def type_remedy(community, name, finding):
+def run_remedy(community, name, finding):
     """Runs the last step of a finding's remedy."""
-    community.type(name, fix_commands(finding["remedy"])[-1])
+    community.run(name, fix_commands(finding["remedy"])[-1])
 
 
-def raise_firewall(machine, *allowed, table="inet filter"):
+def enable_firewall(machine, *allowed, table="inet filter"):
     """Drops all incoming connections but those that match one of the `allowed` nftables expressions."""
     rules = "".join(f"{match} accept\n" for match in ("ct state established,related", "iif lo", *allowed))
     chain = f"chain input {{\ntype filter hook input priority 0; policy drop\n{rules}}}"
@@ -89,11 +89,11 @@ def queue_at(community, relay, count=1):
         SECONDS,
         interval=1,
     )
-    community.type(relay, "meshctl check")
+    community.run(relay, "meshctl check")
 
 
 @contextlib.contextmanager
-def luz_is_away(community):
+def luz_offline(community):
     """Stops luz's ingress meanwhile, so that her relays queue her mail."""
     community["luz"].sh(f"systemctl stop {INGRESS}")
     yield
@@ -102,8 +102,8 @@ def luz_is_away(community):
 
 def leave_only_rosa(community):
     """Ends the friendship of luz and ana. rosa is then luz's only relay, and her way to the publisher."""
-    community.type("luz", "meshctl friend remove ana")
-    community.type("ana", "meshctl friend remove luz")
+    community.run("luz", "meshctl friend remove ana")
+    community.run("ana", "meshctl friend remove luz")
     community.wait_for_relays("luz", ["rosa"], RESOLVER)  # luz no longer takes what ana accepts
 
 
@@ -114,7 +114,7 @@ def leave(community, name):
         relays = community.published_relays("luz", RESOLVER)  # none if the resolver is slow
         return relays and name not in relays
 
-    community.type(name, "meshctl leave")
+    community.run(name, "meshctl leave")
     wait_until(f"luz knows that {name} leaves", lambda: not community.member("luz", name)["offers_relay"])
     wait_until(f"senders no longer find {name}", is_gone, SECONDS, interval=1)
 

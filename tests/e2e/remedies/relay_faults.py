@@ -40,6 +40,6 @@ def expect_withdrawal(community, operator, outcome, reply, meanwhile=lambda: Non
         meanwhile()
         community["rosa"].sh(f"systemctl restart {RELAY}")
 
-    operator.by_hand("relay_withdrawn", read)
+    operator.add_manual_step("relay_withdrawn", read)
     operator.repair("luz")
     community.wait_for_relays("luz", ["ana", "rosa"])

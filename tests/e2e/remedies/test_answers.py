@@ -13,12 +13,12 @@ from tests.support.world import EXTERNAL, NET, POOL, POOL_PARENT
 pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
 
 
-def shut_outgoing_port_25(machine):
+def block_outbound_port_25(machine):
     machine.run("nft", "add table ip shut; add chain ip shut out { type filter hook output priority 0; }")
     machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
 
 
-def open_outgoing_port_25(community, name):
+def unblock_outbound_port_25(community, name):
     community[name].run("nft", "delete table ip shut")
     community[name].sh("meshctl check", check=False)
 
@@ -31,14 +31,14 @@ def test_status_names_whom_luz_has_to_trust(community):
 def test_the_publisher_has_no_outgoing_port_25(community, operator):
     """SPEC 10.3, 10.4"""
 
-    def mend(_):
+    def fix(_):
         community.wait_for_relays("luz", ["ana"])
         community.wait_for_output("ana", f"meshctl why {LUZ}", "rosa not listed: not responding")
-        open_outgoing_port_25(community, "ana")
+        unblock_outbound_port_25(community, "ana")
 
-    shut_outgoing_port_25(community["ana"])
+    block_outbound_port_25(community["ana"])
     community["ana"].sh(f"systemctl restart meshd@{NET}")
-    operator.by_hand("publisher_reaches_nobody", mend)
+    operator.add_manual_step("publisher_reaches_nobody", fix)
     operator.repair("ana")
     community.wait_for_relays("luz", ["ana", "rosa"])
 
@@ -47,25 +47,25 @@ def test_the_publisher_has_no_outgoing_port_25(community, operator):
 def test_nobody_else_has_reached_the_only_publisher(community, operator):
     """luz's ingress first has to forget the mail that has come through ana."""
 
-    def write_from_outside(finding):
+    def send_from_outside(finding):
         recipient = finding.extract(r"outside account to (\S+)\.")
         smtp.send(recipient, to=community["ana"].public, machine=community.external)
 
     luz = community["luz"]
-    shut_outgoing_port_25(luz)
+    block_outbound_port_25(luz)
     luz.sh(f"systemctl stop meshd-ingress@{NET}")
     luz.sh(f"rm /run/meshd-ingress/{NET}/status.json /var/lib/meshd-ingress/{NET}/status.json")
     luz.sh(f"systemctl restart meshd@{NET} && systemctl start meshd-ingress@{NET}")
-    operator.by_hand("relay_unreached", write_from_outside)
+    operator.add_manual_step("relay_unreached", send_from_outside)
     operator.repair("luz")
-    open_outgoing_port_25(community, "luz")
+    unblock_outbound_port_25(community, "luz")
 
 
 @pytest.mark.remedy("pool_relays_missing")
 def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, operator):
     """SPEC 10.7"""
 
-    def mend(finding):
+    def fix(finding):
         community.wait_for_details("luz", "rosa OK 1 of 2 servers")
         delete_record(community, finding)
 
@@ -76,7 +76,7 @@ def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, o
     secondary.write("/etc/nsd/nsd.conf.d/pool.conf", nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
     community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
-    operator.by_hand("pool_relays_missing", mend)
+    operator.add_manual_step("pool_relays_missing", fix)
     operator.repair("luz")
 
 
@@ -88,7 +88,7 @@ def test_after_publish_no_the_zone_is_no_longer_served(community, operator):
     community.wait_for_relays("luz", ["ana", "rosa"], community["rosa"].public)
     query = f"dig +short -p 42 @127.0.0.1 {POOL} SOA"
     assert "hostmaster" in community["ana"].sh(query)
-    community.type("ana", "meshctl config set publish no")
+    community.run("ana", "meshctl config set publish no")
     assert "hostmaster" not in community["ana"].sh(query, check=False)
-    operator.by_hand("own_ns_frozen", lambda finding: delete_record(community, finding))
+    operator.add_manual_step("own_ns_frozen", lambda finding: delete_record(community, finding))
     operator.repair("ana")

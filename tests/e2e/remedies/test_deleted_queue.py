@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.remedies.helpers import luz_is_away, queue_at
+from tests.e2e.remedies.helpers import luz_offline, queue_at
 from tests.support.community import RELAY, SECONDS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
@@ -23,7 +23,7 @@ def warning(community, name, code):
 
 
 def test_a_queue_that_is_copied_loses_nothing(community):
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "ana")
         community["ana"].sh(
             f"systemctl stop {RELAY}; cd {QUEUE}/..; cp -a {NET} copy; rm -r {NET}; mv copy {NET}"
@@ -37,7 +37,7 @@ def test_a_queue_that_is_copied_loses_nothing(community):
 def test_relay_and_home_say_what_is_lost(community, relay, deleted):
     """SPEC 6.2. meshd is not there to see it happen."""
     machine = community[relay]
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, relay, 7)
         machine.sh(f"systemctl stop meshd@{NET}; rm -r {deleted}; systemctl start meshd@{NET}")
         community.wait_for_finding(relay, "queue_deleted")
@@ -71,8 +71,8 @@ def wait_until_cleared(community, name, code):
 def test_a_longer_lifetime_saves_mail_that_is_already_queued(community):
     """SPEC 8.11"""
     rosa = community["rosa"]
-    community.type("luz", "meshctl config set alert_to unknown@outside.example")
-    with luz_is_away(community):
+    community.run("luz", "meshctl config set alert_to unknown@outside.example")
+    with luz_offline(community):
         queue_at(community, "rosa")
         backdate_queue(rosa, 29.5)
         assert "nothing was changed" in rosa.sh("! meshctl queue release luz </dev/null")
@@ -92,7 +92,7 @@ def test_a_longer_lifetime_saves_mail_that_is_already_queued(community):
 def test_both_sides_count_mail_that_expired_while_meshd_was_down(community):
     """SPEC 6.2"""
     ana = community["ana"]
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "ana", 3)
         backdate_queue(ana, 31)
         ana.sh(f"systemctl stop meshd@{NET}; meshctl queue release --yes luz.example")

@@ -5,7 +5,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
 from tests.e2e.scenario import LUZ
-from tests.support.community import RELAY, RELAY_CONFIG, agreed
+from tests.support.community import RELAY, RELAY_CONFIG, with_yes_flag
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, pings
 
@@ -68,14 +68,18 @@ def test_a_restore_has_brought_no_lookup_tables(community, operator):
     """Nor setup's journal, without which nothing writes them again."""
     lost = f"/var/lib/meshd/{NET}/tables /etc/meshd/undo/relay"
     community["ana"].sh(f"rm -r {lost} && systemctl restart meshd@{NET}")
-    operator.by_hand("state_not_writable", lambda finding: community.type("ana", agreed(finding.command)))
+    operator.add_manual_step(
+        "state_not_writable", lambda finding: community.run("ana", with_yes_flag(finding.command))
+    )
     operator.repair("ana")
 
 
 @pytest.mark.remedy("vpn_down")
 def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
     luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
-    operator.by_hand("vpn_down", lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}"))
+    operator.add_manual_step(
+        "vpn_down", lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}")
+    )
     operator.repair("luz")
 
 
@@ -83,7 +87,7 @@ def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
 def test_an_mta_without_a_driver_has_stopped(community, luz, operator):
     community.configure("luz", "mta", "other")
     luz.sh("systemctl stop postfix")
-    operator.by_hand("mta_down", lambda _: luz.sh("systemctl start postfix"))
+    operator.add_manual_step("mta_down", lambda _: luz.sh("systemctl start postfix"))
     operator.repair("luz")
 
 
@@ -110,7 +114,7 @@ def test_tinc_has_an_old_address(luz, operator):
         luz.sh(f"sed -i 's/^Address.*/{line}/' {path}")
 
     luz.sh(f"sed -i 's/^Address.*/Address = 203.0.113.99/' {TINC}/hosts/luz")
-    operator.by_hand("doctor:tinc_address_stale", correct_address)
+    operator.add_manual_step("doctor:tinc_address_stale", correct_address)
     operator.repair("luz")
 
 
@@ -119,7 +123,7 @@ def exchange_host_files(community):
         community[other].write(f"{TINC}/hosts/{one}", community[one].read(f"{TINC}/hosts/{one}"))
 
 
-def type_while_ana_is_down(community, command):
+def run_while_ana_is_down(community, command):
     """Checks that the command gives luz a way into the VPN that does not depend on ana."""
     ana, luz = community["ana"], community["luz"]
     ana.sh(f"systemctl stop tinc@{NET}")
@@ -134,10 +138,10 @@ def type_while_ana_is_down(community, command):
 def test_tinc_knows_only_one_friend(community, luz, operator):
     def add_rosa(finding):
         exchange_host_files(community)
-        type_while_ana_is_down(community, finding.command.replace("NAME", "rosa"))
+        run_while_ana_is_down(community, finding.command.replace("NAME", "rosa"))
 
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz")
-    operator.by_hand("doctor:tinc_single_link", add_rosa)
+    operator.add_manual_step("doctor:tinc_single_link", add_rosa)
     operator.repair("luz")
 
 
@@ -145,8 +149,8 @@ def test_tinc_knows_only_one_friend(community, luz, operator):
 def test_tinc_knows_two_friends_and_connects_to_one(community, luz, operator):
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz; sed -i '/^ConnectTo = rosa/d' {TINC}/tinc.conf")
     exchange_host_files(community)
-    operator.by_hand(
-        "doctor:tinc_single_link", lambda finding: type_while_ana_is_down(community, finding.command)
+    operator.add_manual_step(
+        "doctor:tinc_single_link", lambda finding: run_while_ana_is_down(community, finding.command)
     )
     operator.repair("luz")
 
@@ -158,7 +162,7 @@ def test_the_spf_record_relies_on_the_mx(community, operator):
         community.set_zone(LUZ, community.zones[LUZ].replace(" -all", f" {mechanism} -all"))
 
     community.add_records(LUZ, '@ TXT "v=spf1 mx -all"')
-    operator.by_hand("doctor:spf_mx", add_mechanism)
+    operator.add_manual_step("doctor:spf_mx", add_mechanism)
     operator.repair("luz")
 
 

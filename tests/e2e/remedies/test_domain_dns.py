@@ -65,14 +65,16 @@ def test_the_resolver_does_not_answer(community, operator):
     """meshd restarts, so it has never had an answer."""
     luz = community["luz"]
     luz.sh(f"echo nameserver 203.0.113.99 >/etc/resolv.conf; systemctl restart meshd@{NET}")
-    operator.by_hand("resolver_down", lambda _: luz.sh(f"echo nameserver {RESOLVER} >/etc/resolv.conf"))
+    operator.add_manual_step(
+        "resolver_down", lambda _: luz.sh(f"echo nameserver {RESOLVER} >/etc/resolv.conf")
+    )
     operator.repair("luz")
 
 
 @pytest.mark.remedy("domain_ns_faulty")
 def test_the_name_servers_are_down(community, operator):
     restore = community.break_delegation(LUZ)
-    operator.by_hand("domain_ns_faulty", lambda _: restore())
+    operator.add_manual_step("domain_ns_faulty", lambda _: restore())
     operator.repair("luz")
 
 
@@ -155,7 +157,7 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
     community.configure("luz", "public_address", None)
     wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))
     finding = check(community, "luz", WARNING, "mx_host_untested")
-    community.type("luz", re.search(r"run:\n  (.*)", finding["remedy"])[1])
+    community.run("luz", re.search(r"run:\n  (.*)", finding["remedy"])[1])
     community["luz"].sh("meshctl check", check=False)
     codes = [each["code"] for each in community.findings("luz")]
     community.configure("luz", "public_address", address or None)
@@ -208,7 +210,7 @@ def test_the_relays_could_not_look_up_a_new_domain(community, operator):
     def end_outage(finding):
         for relay in relays:
             relay.sh("nft delete table ip outage")
-        community.type("luz", fix_commands(finding.remedy)[0])
+        community.run("luz", fix_commands(finding.remedy)[0])
 
     for relay in relays:
         relay.run(
@@ -217,9 +219,9 @@ def test_the_relays_could_not_look_up_a_new_domain(community, operator):
         relay.run("nft", f"add rule ip outage out ip daddr {REGISTRAR} th dport 53 reject")
     community.set_zone(SHOP, f"@ MX 10 {community.mx('luz')}.")
     add_domain_to_mta(community, SHOP)
-    community.type("luz", f"meshctl domain add {SHOP}")
+    community.run("luz", f"meshctl domain add {SHOP}")
     community.wait_for_finding("luz", "relay_not_accepting")
-    operator.by_hand("relay_not_accepting", end_outage)
+    operator.add_manual_step("relay_not_accepting", end_outage)
     operator.repair("luz")
 
 
@@ -242,5 +244,5 @@ def test_the_home_is_the_only_name_server(community, operator):
     luz.sh("systemctl start nsd")
     community.add_records("example", f"{LUZ}. NS ns.{LUZ}.", f"ns.{LUZ}. A {luz.public}")
     community.registrar.sh("systemctl restart nsd")
-    operator.by_hand("dns_self_hosted_only", add_secondary)
+    operator.add_manual_step("dns_self_hosted_only", add_secondary)
     operator.repair("luz")

@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import leave_only_rosa, raise_firewall, wait_until_rosa_is_unreachable
+from tests.e2e.remedies.helpers import leave_only_rosa, enable_firewall, wait_until_rosa_is_unreachable
 from tests.support import sandbox
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
@@ -35,7 +35,7 @@ def test_iptables_rejects_what_no_rule_accepts(luz, operator):
 def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
     luz.run("nft", "add table inet f2b-table")
     luz.run("nft", "add chain inet f2b-table f2b-chain { type filter hook input priority -1; }")
-    raise_firewall(luz, "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
+    enable_firewall(luz, "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
     operator.repair("luz")
 
 
@@ -43,7 +43,7 @@ def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
 def test_a_rule_rejects_only_the_ingress_port(luz, operator):
     luz.run("nft", "add table inet own; add chain inet own in { type filter hook input priority 0; }")
     luz.run("nft", "add rule inet own in iif != lo tcp dport 2525 reject")
-    operator.by_hand("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
+    operator.add_manual_step("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 
 
@@ -77,5 +77,5 @@ def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
     )
     leave_only_rosa(community)
     wait_until_rosa_is_unreachable(community)
-    operator.by_hand("doctor:port25_unreachable", lambda _: sandbox.run("nft", "flush ruleset"))
+    operator.add_manual_step("doctor:port25_unreachable", lambda _: sandbox.run("nft", "flush ruleset"))
     operator.repair("luz")

@@ -16,9 +16,9 @@ pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
 @pytest.mark.remedy("unknown_peer")
 def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
     community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
-    community.type("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
+    community.run("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
     line = community.key_line("eva") + "\n"
-    operator.by_hand(
+    operator.add_manual_step(
         "unknown_peer", lambda finding: community["ana"].run("sh", "-c", finding.command, input=line)
     )
     operator.repair("ana")
@@ -27,7 +27,7 @@ def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
 @pytest.mark.remedy("friend_request")
 def test_a_friends_friend_asks_for_friendship(community, operator):
     wait_until("eva has rosa's card", lambda: community.member("eva", "rosa")["has_card"])
-    community.type("eva", "meshctl friend add --allow rosa")
+    community.run("eva", "meshctl friend add --allow rosa")
     finding = community.wait_for_finding("rosa", "friend_request")
     assert community.key_line("eva").split()[2] in finding["text"]
     operator.repair("rosa")
@@ -38,17 +38,17 @@ def test_a_friends_friend_asks_for_friendship(community, operator):
 def test_a_newcomer_begins_as_a_relay(community, operator):
     """Her Postfix has no port for the Internet yet. `domain add` says what it needs."""
 
-    def claim_the_domain(finding):
+    def add_domain(finding):
         add = fix_commands(finding.remedy)[0].replace("DOMAIN", "paz.example")
         refusal = " ".join(paz.sh(f"! {add}").split())
         port, command = re.search(r"such as (\d+), then run: (.*?) usage:", refusal).groups()
         paz.sh(f"postconf -F smtp/inet/service={port}; postconf -e inet_interfaces=all")
-        community.type("paz", f"systemctl restart postfix; {command} && {add}")
+        community.run("paz", f"systemctl restart postfix; {command} && {add}")
 
     paz = community.join("paz", 13, "--public-address 203.0.113.13")
     community.setup_relay("paz")
     community.host_domains("paz", "paz.example")
-    operator.by_hand("no_role/no_domains", claim_the_domain)
+    operator.add_manual_step("no_role/no_domains", add_domain)
     operator.repair("paz")
 
 
@@ -57,27 +57,27 @@ def test_the_publisher_removes_a_members_only_link(community):
     community.join("lia", 15, "--relay no --publish no")
     community.join("teo", 14, "--public-address 203.0.113.14 --relay no --publish no")
     community.host_domains("teo", "teo.example")
-    community.type("teo", "meshctl domain add teo.example")
+    community.run("teo", "meshctl domain add teo.example")
     community.befriend("lia", "teo", "ana")
     community.wait_for_finding("teo", "single_path_to_publishers")
-    community.type("ana", "meshctl friend remove lia")
+    community.run("ana", "meshctl friend remove lia")
     assert "meshctl friend add" in community.wait_for_finding("teo", "no_path_to_publishers")["remedy"]
     assert community.status("teo")["state"] == "failing"
     community.befriend("teo", "rosa")
     community.wait_for_finding("teo", "single_path_to_publishers")
     assert "no_path_to_publishers" not in [each["code"] for each in community.findings("teo")]
-    community.type("lia", "meshctl friend remove ana; meshctl friend remove teo")
-    community.type("teo", "meshctl friend remove lia")
+    community.run("lia", "meshctl friend remove ana; meshctl friend remove teo")
+    community.run("teo", "meshctl friend remove lia")
 
 
 @pytest.mark.remedy("single_path_to_publishers")
 def test_a_member_reaches_the_publishers_through_one_friend(community, operator):
     def befriend_the_publisher(finding):
-        community.type("teo", finding.command.replace("NAME", "ana"))
-        community.type("ana", "meshctl friend add teo")
+        community.run("teo", finding.command.replace("NAME", "ana"))
+        community.run("ana", "meshctl friend add teo")
 
     wait_until("ana has teo's card", lambda: community.member("ana", "teo")["has_card"])
-    operator.by_hand("single_path_to_publishers", befriend_the_publisher)
+    operator.add_manual_step("single_path_to_publishers", befriend_the_publisher)
     operator.repair("teo")
 
 
@@ -95,7 +95,7 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
 def test_the_server_was_stolen(community, operator):
     """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
 
-    def outwait_the_old_mx(finding):
+    def wait_for_old_mx_to_expire(finding):
         """Until its TTL ends, senders hand mail to the old server's relays."""
         assert "your old server" in finding.text
         record = f"10 {community.mx('luz')}."
@@ -105,9 +105,9 @@ def test_the_server_was_stolen(community, operator):
     community.join("new", 32, "--relay no --publish no --name luz")
     members["thief"], members["luz"] = members["luz"], members.pop("new")
     community.add_mailboxes("luz", LUZ)
-    community.type("ana", "meshctl block luz")
+    community.run("ana", "meshctl block luz")
     community.befriend("luz", "ana")
-    community.type("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
+    community.run("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes")
     community["thief"].sh("systemctl stop postfix")
-    operator.by_hand("mx_wrong_name", outwait_the_old_mx)
+    operator.add_manual_step("mx_wrong_name", wait_for_old_mx_to_expire)
     operator.repair("luz")

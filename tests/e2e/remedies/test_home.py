@@ -19,7 +19,7 @@ def operator(community, operator):
             if old in records:
                 community.set_zone(zone, records.replace(old, new))
 
-    operator.by_hand("public_address_changed", change_address)
+    operator.add_manual_step("public_address_changed", change_address)
     return operator
 
 

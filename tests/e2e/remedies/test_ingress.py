@@ -54,7 +54,7 @@ def test_the_firewall_masquerades_on_all_interfaces(luz, operator):
     luz.run("nft", "add table ip vpn; add chain ip vpn out { type nat hook postrouting priority 100; }")
     luz.run("nft", "add rule ip vpn out masquerade")
     limited = "flush chain ip vpn out; add rule ip vpn out oifname eth9 masquerade"
-    operator.by_hand("client_rewritten", lambda _: luz.run("nft", limited))
+    operator.add_manual_step("client_rewritten", lambda _: luz.run("nft", limited))
     operator.repair("luz")
     luz.run("nft", "delete table ip vpn")
 
@@ -67,8 +67,8 @@ def test_the_server_lacks_a_further_domain(community, luz, operator):
         assert SHOP in finding.command
         luz.sh(finding.command)
 
-    community.type("luz", f"meshctl domain add {SHOP}")
-    operator.by_hand("mta_no_postmaster", remove_the_domain)
+    community.run("luz", f"meshctl domain add {SHOP}")
+    operator.add_manual_step("mta_no_postmaster", remove_the_domain)
     operator.repair("luz")
 
 
@@ -122,7 +122,7 @@ def test_docker_has_lost_its_nat_rule(community, luz, operator):
     wait_until("the proxy listens", lambda: luz.sh("ss -Hlnt 'sport = :25'"))
     luz.sh("nft flush chain ip nat docker")
     restored = f"add rule ip nat docker iifname != docker0 tcp dport 25 dnat to {CONTAINER_ADDRESS}:25"
-    operator.by_hand("client_hidden_by_proxy", lambda _: luz.run("nft", restored))
+    operator.add_manual_step("client_hidden_by_proxy", lambda _: luz.run("nft", restored))
     operator.repair("luz")
     assert_client_is_visible(community)
 
@@ -143,10 +143,10 @@ def test_the_server_is_on_another_machine(community, operator):
         service = f"{PROXY_PORT} inet n - y - - smtpd -o smtpd_upstream_proxy_protocol=haproxy"
         box.sh(f"postconf -M '{PROXY_PORT}/inet={service}'; systemctl restart postfix")
         server = f"{CONTAINER_ADDRESS} {PROXY_PORT} pin {pin}"
-        community.type("luz", finding.command.replace("HOST PORT", server))
+        community.run("luz", finding.command.replace("HOST PORT", server))
 
     community.configure("luz", "home", f"{CONTAINER_ADDRESS} 25 pin {pin}")
-    operator.by_hand("client_hidden_remote", use_proxy_protocol)
+    operator.add_manual_step("client_hidden_remote", use_proxy_protocol)
     operator.repair("luz")
     assert_client_is_visible(community)
 

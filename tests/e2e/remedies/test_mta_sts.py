@@ -14,7 +14,7 @@ from tests.e2e.operator import doctor_findings
 from tests.e2e.scenario import LUZ
 from tests.support import acme, dnssec
 from tests.support.community import Community
-from tests.support.mta_sts import POLICY, make_sender_follow_policies, policy_in, start_policy_server
+from tests.support.mta_sts import POLICY, enforce_policies_on_sender, policy_in, start_policy_server
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
@@ -47,7 +47,7 @@ def community(build):
     dnssec.sign_world(community)
     community.add_records(LUZ, f"_25._tcp.mail TLSA 3 1 1 {64 * '0'}")
     community.befriend("luz", "ana", "paz")
-    community.type("luz", f"meshctl domain add {LUZ}")
+    community.run("luz", f"meshctl domain add {LUZ}")
     return community
 
 
@@ -96,10 +96,10 @@ def deliver_verified(community, relay):
 
 @pytest.mark.remedy("pool_not_configured")
 def test_a_domain_with_dane_needs_a_pool(community):
-    community.type("luz", "meshctl config unset pool")
+    community.run("luz", "meshctl config unset pool")
     remedy = community.wait_for_finding("luz", "pool_not_configured")["remedy"]
     assert_no_mx_is_offered(community)
-    community.type("luz", fix_commands(remedy)[-1].replace("NAME", POOL))
+    community.run("luz", fix_commands(remedy)[-1].replace("NAME", POOL))
 
 
 @pytest.mark.remedy("mx_would_lose_dane")
@@ -128,11 +128,11 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
     keys = {name: community[name].sh(f"openssl pkey -in {ETC}/mx.pem") for name in ("ana", "paz")}
     for name in keys:
         assert "No valid certificate" in community[name].sh(f"{command} --yes", check=False)  # no such CA
-        community.type(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
+        community.run(name, f"echo --server {acme.DIRECTORY_URL} >>{ETC}/acme-options")
     community["ana"].sh("meshctl relay-config; meshctl check", check=False)  # as the timers do
     assert community.wait_for_finding("ana", "renewal_overdue")["remedy"].endswith(f"run:\n  {command}")
     for name, key in keys.items():
-        community.type(name, f"{command} --yes")
+        community.run(name, f"{command} --yes")
         assert community[name].read(f"{ETC}/mx.pem").startswith(key)
         assert "No changes are needed" in community[name].sh(
             f"{command} --yes; meshctl setup relay --dry-run"
@@ -160,7 +160,7 @@ def test_the_same_keys_satisfy_a_sender_that_checks_dane(community):
 
 
 def test_a_sender_that_enforces_the_policy_delivers_through_each_relay(community):
-    make_sender_follow_policies(community.external)
+    enforce_policies_on_sender(community.external)
     for relay in ("ana", "paz"):
         deliver_verified(community, relay)
 
@@ -195,7 +195,7 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
 def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
     paz = community["paz"]
 
-    def shown_certificate():
+    def served_certificate():
         client = f"openssl s_client -starttls smtp -connect {paz.public}:25"
         server_name = host_name(community, "paz")
         return paz.sh(f"{client} -servername {server_name} </dev/null 2>/dev/null | openssl x509 {FIELDS}")
@@ -203,7 +203,7 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
     def run_timer_after(days):
         print(paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False))
         stored = paz.sh(f"openssl x509 {FIELDS} -in {ETC}/mx.pem")
-        wait_until("paz's relay shows that certificate", lambda: shown_certificate() == stored, interval=1)
+        wait_until("paz's relay shows that certificate", lambda: served_certificate() == stored, interval=1)
         return stored
 
     def warns_after(days):
@@ -223,7 +223,7 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
 
 
 def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
-    community.type("paz", "meshctl undo certificate")
+    community.run("paz", "meshctl undo certificate")
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
 
@@ -231,7 +231,7 @@ def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
 @pytest.mark.remedy("mx_host_harmful/former_relay")
 def test_a_blocked_relay_must_leave_the_mx(community):
     community["luz"].run("nft", "delete table ip t")
-    community.type("luz", "meshctl block paz")
+    community.run("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_host_harmful/former_relay")
     status = community["luz"].sh("meshctl status")
     record = re.search(rf"zone for {LUZ}, delete this record:\n +(.*)", status)

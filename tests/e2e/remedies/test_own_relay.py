@@ -39,7 +39,7 @@ def test_own_mail_takes_the_own_route(community):
     wait_for_route(community, "active")
     send_through(community, "luz")
     wait_for_delivery(community, 1)
-    assert "On this relay: mail is accepted" in community.type("luz", f"meshctl why {LUZ}")
+    assert "On this relay: mail is accepted" in community.run("luz", f"meshctl why {LUZ}")
 
 
 @pytest.mark.remedy("own_relay_stuck")
@@ -52,7 +52,7 @@ def test_a_firewall_stands_between_the_relay_and_the_ingress(community):
     luz.sh("meshctl check", check=False)
     finding = community.wait_for_finding("luz", "own_relay_stuck")
     assert community.status("luz")["state"] == "failing"
-    assert f"Queued here for {LUZ}: 1 message" in community.type("luz", "meshctl queue")
+    assert f"Queued here for {LUZ}: 1 message" in community.run("luz", "meshctl queue")
     assert "service log relay" in finding["remedy"] and "Connection refused" in luz.read(RELAY_LOG)
     luz.sh("nft delete table inet local")
     wait_for_delivery(community, 2)
@@ -73,6 +73,6 @@ def test_no_mail_is_queued_while_the_queue_cannot_be_listed(community):
     wait_until("the relay defers what it would have to queue", is_deferred, SECONDS, interval=1)
     luz.sh(f"systemctl start {INGRESS}")
     assert smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("250")
-    community.type("luz", fix_commands(finding["remedy"])[0])
+    community.run("luz", fix_commands(finding["remedy"])[0])
     wait_for_route(community, "active")
     send_through(community, "luz")

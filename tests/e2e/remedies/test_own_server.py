@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, type_remedy
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, run_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, UNITS
@@ -64,7 +64,7 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
     assert finding["count"] == 2
     assert "10024: Connection refused" in finding["reason"]
     start_filter(luz)
-    type_remedy(community, "luz", finding)
+    run_remedy(community, "luz", finding)
     community.mail.wait(messages)
 
 
@@ -85,10 +85,10 @@ def test_relays_queue_for_a_server_that_defers_only_at_the_operators_word(commun
     configure(luz, "smtpd_milters=inet:127.0.0.1:11332")  # a dead rspamd
     assert offer_messages(community, 1)[0].startswith("4") and MARTA not in community.queue("ana")
     finding = check(community, "luz", CRITICAL, "mta_defers")
-    community.type("luz", fix_commands(finding["remedy"])[-1])
+    community.run("luz", fix_commands(finding["remedy"])[-1])
     assert offer_messages(community, 1)[0].startswith("250") and MARTA in community.queue("ana")
     configure(luz, "smtpd_milters=")
-    community.type("luz", "meshctl service restart ingress")
+    community.run("luz", "meshctl service restart ingress")
     wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
     assert not community.quarantine("luz")
 
@@ -101,7 +101,7 @@ def test_a_mailbox_is_full(community, luz):
     wait_for_queue(luz, "Over quota")
     finding = check(community, "luz", WARNING, "mta_queue_stuck/mailbox")
     start_filter(luz)
-    type_remedy(community, "luz", finding)
+    run_remedy(community, "luz", finding)
     community.mail.wait(messages)
 
 
@@ -116,7 +116,7 @@ def test_a_filter_holds_all_mail(community, luz):
     check(community, "luz", CRITICAL, "mta_queue_stuck/held")
     assert "postsuper -H" in finding["remedy"]
     luz.sh("postsuper -H ALL")
-    type_remedy(community, "luz", finding)
+    run_remedy(community, "luz", finding)
     community.mail.wait(messages)
 
 
@@ -178,7 +178,7 @@ def teo(community):
     """A relay in front of its own Postfix. That has the mailboxes of two domains, of which one is claimed."""
     teo = community.join("teo", 23, "--public-address 203.0.113.23")
     community.host_domains("teo", TEO, SHOP)
-    community.type("teo", f"meshctl domain add {TEO}")
+    community.run("teo", f"meshctl domain add {TEO}")
     community.setup_relay("teo")
     return teo
 
@@ -195,6 +195,6 @@ def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
 @pytest.mark.remedy("domain_unclaimed")
 def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
     assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
-    community.type("teo", fix_commands(community.wait_for_finding("teo", "domain_unclaimed")["remedy"])[0])
+    community.run("teo", fix_commands(community.wait_for_finding("teo", "domain_unclaimed")["remedy"])[0])
     community.mail.deliver(f"marta@{SHOP}")
     assert not has_finding(community, "domain_unclaimed")

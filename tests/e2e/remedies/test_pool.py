@@ -78,11 +78,11 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
 @pytest.mark.remedy("ns_faulty/abandoned", "friend_left")
 def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
     """rosa follows doc/how-to/pool.md, but leaves her NS record."""
-    community.type("luz", "meshctl check")
-    community.type("rosa", "systemctl stop nsd")  # or it would go on serving the last zone, which has her
-    community.type("rosa", "meshctl config set publish no")  # until then she stays a relay
+    community.run("luz", "meshctl check")
+    community.run("rosa", "systemctl stop nsd")  # or it would go on serving the last zone, which has her
+    community.run("rosa", "meshctl config set publish no")  # until then she stays a relay
     leave(community, "rosa")
-    community.type("rosa", f"systemctl stop meshd@{NET}")
+    community.run("rosa", f"systemctl stop meshd@{NET}")
     operator.gone.add("rosa")
-    operator.by_hand("ns_faulty/abandoned", lambda finding: delete_record(community, finding))
+    operator.add_manual_step("ns_faulty/abandoned", lambda finding: delete_record(community, finding))
     operator.repair("luz")

@@ -48,18 +48,18 @@ def community(build):
     for number, name in enumerate(NAMES, 11):
         machine = community.add_machine(name, number, "bridge")
         machine.install(build)
-        community.type(
+        community.run(
             name,
             f"meshctl --net {NET} init --yes --name {name} --vpn-address {machine.vpn} "
             f"--public-address {machine.public} --test-networks {PUBLIC_NETWORK} {invitation}",
         )
         invitation = f"--allow '{community.key_line(name)}'"
         community.host_domains(name, f"{name}.example")
-        community.type(name, f"meshctl domain add {name}.example")
+        community.run(name, f"meshctl domain add {name}.example")
         host = f"{community.status(name)['mx_label']}.{name}.example."
         addresses = [f"{host} A 203.0.113.{each}" for each in (11, 12)]
         community.set_zone(f"{name}.example", "\n".join([f"@ MX 10 {host}", *addresses]))
-    community.type("ana", f"meshctl friend add {invitation}")
+    community.run("ana", f"meshctl friend add {invitation}")
     return community
 
 
@@ -104,7 +104,7 @@ def replies_for_ana(community):
     return {smtp.rcpt("marta@ana.example", "nico@outside.example", **connection)[0] for _ in range(12)}
 
 
-def write_to_ana(community, subject):
+def send_to_ana(community, subject):
     """luz's Postfix finds its own address behind ana's MX."""
     community["luz"].sh(f"echo 'Subject: {subject}' | sendmail -f marta@luz.example marta@ana.example")
     wait_until("ana has it", lambda: any(subject in each.text for each in mailbox_messages(community["ana"])))
@@ -160,7 +160,7 @@ def test_the_printed_change_closes_the_high_port(community, luz):
     assert luz.sh("ss -Hlnt 'sport = :2526 or sport = :2527'") == ""
     assert "2526" not in luz.read(f"/etc/meshd/{NET}/port-25.txt")
     assert luz.read(f"/run/{RELAY}.pid") == master
-    write_to_ana(community, "by the new port")
+    send_to_ana(community, "by the new port")
     community.mail.deliver("marta@luz.example")
 
 

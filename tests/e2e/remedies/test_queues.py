@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
+from tests.e2e.remedies.helpers import luz_offline, queue_at, send_through
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
@@ -19,7 +19,7 @@ QUOTA = 3  # messages
 def set_content_filter(community, action):
     """Has luz's MTA answer the end of each relayed message with this action; None removes the filter."""
     change = f"-e {END_OF_DATA}=check_client_access,static:{action}" if action else f"-X {END_OF_DATA}"
-    community.type("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
+    community.run("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
 
 
 def queue_behind_filter(community, count, *relays):
@@ -30,7 +30,7 @@ def queue_behind_filter(community, count, *relays):
         return all(community.queue(relay).count(" said: 4") >= count for relay in relays)
 
     set_content_filter(community, "defer")
-    with luz_is_away(community):
+    with luz_offline(community):
         for relay in relays:
             queue_at(community, relay, count)
     wait_until("luz's server has deferred the messages", is_deferred_by_luz, SECONDS, interval=5)
@@ -64,21 +64,21 @@ def test_a_milter_has_stopped(community, operator):
         connection = {"to": community["ana"].public, "machine": community.external}
         assert "Relays do not queue" in finding.text
         assert smtp.rcpt(f"marta@{LUZ}", **connection).startswith("4")
-        community.type("luz", finding.command)
+        community.run("luz", finding.command)
         queue_at(community, "ana")
         luz.sh("postconf -X smtpd_milters; systemctl reload postfix")
-        community.type("luz", "meshctl service restart ingress")
+        community.run("luz", "meshctl service restart ingress")
         wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"))
 
-    operator.by_hand("mta_defers", queue_and_repair)
+    operator.add_manual_step("mta_defers", queue_and_repair)
     operator.repair("luz")
 
 
 @pytest.mark.remedy("messages_on_hold")
 def test_the_operator_of_a_relay_has_put_messages_on_hold(community, operator):
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "ana")
-        community.type("ana", f"meshctl queue hold {LUZ}")
+        community.run("ana", f"meshctl queue hold {LUZ}")
         wait_until("ana's relay holds the message", lambda: '"hold"' in community.queue("ana"), SECONDS)
     operator.repair("luz")
     wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"))
@@ -97,42 +97,42 @@ def test_the_disk_is_full(community, operator):
         assert "/var/spool/large" in luz.sh(finding.command)
         luz.sh("rm /var/spool/large")
 
-    operator.by_hand("doctor:disk_full", delete_the_large_file)
+    operator.add_manual_step("doctor:disk_full", delete_the_large_file)
     operator.repair("luz")
 
 
 @pytest.mark.remedy("mta_defers/reported")
 def test_a_filter_at_the_home_defers_messages(community, operator):
     queue_behind_filter(community, 1, "ana")
-    operator.by_hand("mta_defers/reported", lambda _: set_content_filter(community, None))
+    operator.add_manual_step("mta_defers/reported", lambda _: set_content_filter(community, None))
     operator.repair("luz")
 
 
 @pytest.mark.remedy("friend_quota_used_up")
 def test_a_relay_raises_a_friends_quota(community, operator, default_quota_afterwards):
     def raise_quota(finding):
-        community.type("ana", finding.command.replace("MESSAGES MIB", "100 100"))
-        with luz_is_away(community):
+        community.run("ana", finding.command.replace("MESSAGES MIB", "100 100"))
+        with luz_offline(community):
             send_through(community, "ana")
         set_content_filter(community, None)
-        community.type("luz", "meshctl check")
+        community.run("luz", "meshctl check")
 
     use_up_quota(community, "ana")
-    operator.by_hand("friend_quota_used_up", raise_quota)
+    operator.add_manual_step("friend_quota_used_up", raise_quota)
     operator.repair("ana")
 
 
 @pytest.mark.remedy("quota_used_up")
 def test_the_own_quota_is_used_up_at_one_relay(community, operator, default_quota_afterwards):
     use_up_quota(community, "ana")
-    operator.by_hand("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
+    operator.add_manual_step("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
     operator.repair("luz")
 
 
 @pytest.mark.remedy("quota_used_up")
 def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quota_afterwards):
     use_up_quota(community, "ana", "rosa")
-    operator.by_hand("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
+    operator.add_manual_step("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
     operator.repair("luz")
 
 
@@ -140,15 +140,15 @@ def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quo
 def test_mail_is_queued_for_a_blocked_member(community, operator):
     """ana is the only publisher, so luz gets new mail only when they are friends again."""
 
-    def release_and_make_up(finding):
-        community.type("ana", fix_commands(finding.remedy)[0])
+    def release_and_unblock(finding):
+        community.run("ana", fix_commands(finding.remedy)[0])
         wait_until("ana has delivered the mail", lambda: not community.queue("ana"), SECONDS)
-        community.type("ana", "meshctl unblock luz")
+        community.run("ana", "meshctl unblock luz")
         community.befriend("luz", "ana")
 
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "ana")
-        community.type("ana", "meshctl block luz")
-    operator.by_hand("blocked_mail_on_hold", release_and_make_up)
+        community.run("ana", "meshctl block luz")
+    operator.add_manual_step("blocked_mail_on_hold", release_and_unblock)
     operator.repair("ana")
     community.wait_for_relays("luz", ["ana", "rosa"])

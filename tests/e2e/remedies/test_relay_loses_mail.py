@@ -19,22 +19,22 @@ def test_a_relay_discards_all_after_the_probe(community, operator):
     expect_withdrawal(community, operator, "accepted", "250")
 
 
-def part(community, command):
+def end_friendship(community, command):
     """Has luz type `command`. rosa removes her too, as its output asks."""
-    community.type("luz", command)
+    community.run("luz", command)
     community.wait_for_relays("luz", ["ana"])
-    community.type("rosa", "meshctl friend remove luz")
+    community.run("rosa", "meshctl friend remove luz")
 
 
-def shut_port_25(machine):
+def block_outbound_port_25(machine):
     machine.run("nft", "add table ip shut; add chain ip shut out { type filter hook output priority 0; }")
     machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
 
 
 def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(community):
-    part(community, "meshctl friend remove rosa")
-    shut_port_25(community["luz"])
-    community.type("luz", "meshctl check")
+    end_friendship(community, "meshctl friend remove rosa")
+    block_outbound_port_25(community["luz"])
+    community.run("luz", "meshctl check")
     community.befriend("luz", "rosa")
     wait_for_state(community, "rosa", "verified")
     community.wait_for_relays("luz", ["ana", "rosa"])
@@ -46,7 +46,7 @@ def test_both_relays_say_550_and_so_both_stay(community, operator):
         assert "550 5.7.1" in finding.text
         assert not any(relay_path(community, relay)["is_left_out"] for relay in ("ana", "rosa"))
         community["ana"].sh(f"systemctl restart {RELAY}")
-        part(community, "meshctl friend remove rosa")
+        end_friendship(community, "meshctl friend remove rosa")
         community["luz"].run("nft", "delete table ip shut")
         community.wait_for_relays("luz", ["ana"], RESOLVER)
 
@@ -59,5 +59,5 @@ def test_both_relays_say_550_and_so_both_stay(community, operator):
         wait_for_state(community, relay, "broken")
     community["ana"].sh("meshctl check", check=False)  # her probe of rosa can come at any time
     community.wait_for_finding("ana", "publisher_reaches_nobody")
-    operator.by_hand("relay_fails", remove_rosa)
+    operator.add_manual_step("relay_fails", remove_rosa)
     operator.repair("luz")

@@ -41,9 +41,9 @@ def test_a_new_relay_that_refuses_all_never_enters_dns(community):
 
     edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
     wait_until("rosa refuses", refuses, interval=1)
-    community.type("luz", "meshctl friend deny rosa")
+    community.run("luz", "meshctl friend deny rosa")
     community.wait_for_relays("luz", ["ana"])
-    community.type("luz", "meshctl friend allow rosa")
+    community.run("luz", "meshctl friend allow rosa")
     wait_until("the canaries through rosa have failed", has_failed, SECONDS, interval=1)
     assert seen == {"ana"}
     community["rosa"].sh(f"systemctl restart {RELAY}")
@@ -79,13 +79,13 @@ def test_a_relay_that_says_it_is_draining_leaves_dns(community):
 
 
 def test_a_relay_that_the_publisher_cannot_reach_is_not_in_dns(community):
-    community.type("luz", "meshctl friend remove rosa")
+    community.run("luz", "meshctl friend remove rosa")
     community.wait_for_relays("luz", ["ana"])
     community["rosa"].run(
         "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
     )
     community["rosa"].run("nft", "add rule ip shut in iifname wan tcp dport 25 reject with tcp reset")
-    community.type("luz", f"meshctl friend add --allow '{community.key_line('rosa')}'")
+    community.run("luz", f"meshctl friend add --allow '{community.key_line('rosa')}'")
     wait_for_state(community, "rosa", "verified")  # canaries do not come from the Internet
     community["ana"].sh("meshctl check")  # the publisher has reached rosa before, and probes her again
     community.wait_for_relays("luz", ["ana"])
@@ -99,5 +99,5 @@ def test_its_operator_is_sent_to_the_firewall(community, operator):
         community["rosa"].run("nft", "delete table ip shut")
 
     community.wait_for_finding("rosa", "port25_unreachable", DETECTION_SECONDS)
-    operator.by_hand("doctor:port25_unreachable", open_port_25)
+    operator.add_manual_step("doctor:port25_unreachable", open_port_25)
     operator.repair("rosa")

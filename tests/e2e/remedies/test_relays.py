@@ -23,13 +23,13 @@ def test_no_friend_relays(community, operator):
 @pytest.mark.remedy("relay_wrong_host")
 def test_the_relay_has_the_public_address_of_another_mta(community, operator):
     def correct_address(finding):
-        community.type("rosa", finding.command.replace("ADDRESS", community["rosa"].public))
+        community.run("rosa", finding.command.replace("ADDRESS", community["rosa"].public))
         community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
     refuse = "postconf -e smtpd_relay_restrictions=permit_mynetworks,reject_unauth_destination"
     community.external.sh(f"{refuse}; systemctl restart postfix")  # a 4xx would count as silence
     community.configure("rosa", "public_address", EXTERNAL)
-    operator.by_hand("relay_wrong_host", correct_address)
+    operator.add_manual_step("relay_wrong_host", correct_address)
     operator.repair("luz")
 
 
@@ -52,11 +52,11 @@ def test_a_relay_that_is_leaving_says_so_and_defers_new_mail(community):
     wait_until("rosa defers mail for luz", is_deferred, SECONDS, interval=1)
     community.wait_for_status("rosa", "this server is leaving")
     command = fix_commands(community.wait_for_finding("rosa", "leaving")["remedy"])[0]
-    assert "meshctl undo" in community.type("rosa", command)
+    assert "meshctl undo" in community.run("rosa", command)
 
 
 @pytest.mark.remedy("friend_left")
 def test_a_friend_has_left(community, operator):
     wait_until("rosa's queue is empty", lambda: not community.queue("rosa"), SECONDS, interval=1)
-    community.type("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
+    community.run("rosa", f"meshctl undo && systemctl disable --now meshd@{NET}")
     operator.repair("luz")

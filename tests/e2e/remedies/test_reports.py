@@ -12,7 +12,7 @@ import re
 import pytest
 
 from tests.e2e.clock import Clock
-from tests.e2e.remedies.helpers import luz_is_away, queue_at, send_through
+from tests.e2e.remedies.helpers import luz_offline, queue_at, send_through
 from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
@@ -50,7 +50,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     assert not trace(community, address=f"pepe@{LUZ}")
 
     def lists_the_message(name):
-        screen = community.type(name, "meshctl queue")
+        screen = community.run(name, "meshctl queue")
         assert (
             re.search(rf"\d+(s|min) +<{EXTERNAL_SENDER}> -> <{MARTA}>", screen) and "> connect to" in screen
         )
@@ -64,41 +64,41 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: ana brought it")
 
     luz.sh("postconf -e smtpd_end_of_data_restrictions=reject; systemctl restart postfix")
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "rosa")
     output = community.wait_for_output(
         "luz", f"meshctl trace {EXTERNAL_SENDER}", "In quarantine: rosa brought"
     )
     luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
     assert "> 554 5.7.1" in output
-    assert "Subject: x" in community.type("luz", re.search(r"run:\n +(.*)", output)[1])
+    assert "Subject: x" in community.run("luz", re.search(r"run:\n +(.*)", output)[1])
     wait_until("the message has left rosa's queue", lambda: MARTA not in community.queue("rosa"))
-    community.type("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
+    community.run("luz", f"meshctl quarantine release {trace(community)[-1]['id']}")
     states = [message["state"] for message in trace(community) if message["state"] != "deferred"]
     assert states == ["delivered", "left_quarantine"]
-    assert f"meshctl trace {MARTA}" in community.type("luz", f"meshctl why {MARTA}")
+    assert f"meshctl trace {MARTA}" in community.run("luz", f"meshctl why {MARTA}")
 
 
 def test_queued_mail_keeps_its_route_when_the_state_directory_is_lost(community):
     """SPEC 12.1. meshd stays down, so it cannot learn the route again."""
     rosa = community["rosa"]
 
-    def bringers():
+    def delivering_relays():
         return [each["relay"] for each in trace(community) if each["state"] == "delivered"]
 
-    before = bringers()
+    before = delivering_relays()
     rosa.sh("meshctl relay-config")  # as its timer does
-    with luz_is_away(community):
+    with luz_offline(community):
         queue_at(community, "rosa")
         rosa.sh(f"systemctl stop meshd@{NET} {RELAY}; rm -r /var/lib/meshd/{NET}")
     rosa.sh(f"systemctl start {RELAY}")
 
     def has_arrived():
         rosa.sh(f"postqueue -c /etc/meshd-relay/{NET} -f")
-        return bringers() != before
+        return delivering_relays() != before
 
     wait_until("the message is delivered", has_arrived, SECONDS, interval=1)
-    assert collections.Counter(bringers()) - collections.Counter(before) == {"rosa": 1}
+    assert collections.Counter(delivering_relays()) - collections.Counter(before) == {"rosa": 1}
     rosa.sh(f"systemctl start meshd@{NET}")
 
 
@@ -120,9 +120,9 @@ def test_a_new_alert_address_is_tested_and_a_failure_shows_in_status(community):
     def warnings():
         return [each["code"] for each in community.status("rosa")["warnings"]]
 
-    community.type("rosa", "meshctl config set alert_to nobody@nowhere.example")
+    community.run("rosa", "meshctl config set alert_to nobody@nowhere.example")
     community.wait_for_finding("rosa", "alert_not_sent")
-    community.type("rosa", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    community.run("rosa", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     wait_until("the test arrives", lambda: mail_with(community, r"^\[TEST\] Test alert$"), SECONDS)
     wait_until("the warning ends", lambda: "alert_not_sent" not in warnings(), SECONDS, interval=1)
 

@@ -30,7 +30,7 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, SECONDARY_ZONE))
     secondary.sh("systemctl restart nsd")
     community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
-    operator.by_hand("ns_stale", allow_transfers)
+    operator.add_manual_step("ns_stale", allow_transfers)
     operator.repair("luz")
 
 
@@ -42,5 +42,5 @@ def test_a_secondary_gives_a_foreign_address(community, operator):
     secondary.write("/etc/nsd/forged", zone)
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
-    operator.by_hand("ns_misleads", lambda finding: delete_record(community, finding))
+    operator.add_manual_step("ns_misleads", lambda finding: delete_record(community, finding))
     operator.repair("luz")

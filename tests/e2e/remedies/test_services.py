@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from tests.e2e.remedies.helpers import queue_at, raise_firewall, send_through, wait_until_rosa_is_unreachable
+from tests.e2e.remedies.helpers import queue_at, enable_firewall, send_through, wait_until_rosa_is_unreachable
 from tests.e2e.scenario import LUZ
 from tests.support import sandbox
 from tests.support.build import SOURCE
@@ -58,20 +58,20 @@ def test_another_program_has_the_port(community, operator):
 
 @pytest.mark.remedy("draining")
 def test_the_relay_is_draining(community, operator):
-    community.type("ana", "meshctl drain")
+    community.run("ana", "meshctl drain")
     operator.repair("ana")
 
 
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_one_relay(community, operator):
-    raise_firewall(community["luz"], "tcp dport 10655", f"ip saddr {community['ana'].vpn}")
+    enable_firewall(community["luz"], "tcp dport 10655", f"ip saddr {community['ana'].vpn}")
     operator.repair("luz")
     community["luz"].sh("nft flush ruleset")
 
 
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_the_ingress_port(community, operator):
-    raise_firewall(community["luz"], "tcp dport { 25, 10655 }")
+    enable_firewall(community["luz"], "tcp dport { 25, 10655 }")
     operator.repair("luz")
     community["luz"].sh("nft flush ruleset")
 
@@ -81,7 +81,7 @@ def test_a_firewall_redirects_the_ingress_port_to_the_mta(community, operator):
     luz = community["luz"]
     luz.run("nft", "add table ip nat; add chain ip nat in { type nat hook prerouting priority -100; }")
     luz.run("nft", "add rule ip nat in tcp dport 2525 redirect to 25")
-    operator.by_hand("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
+    operator.add_manual_step("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 
 
@@ -90,7 +90,7 @@ def test_the_mta_refuses_postmaster(community, operator):
     luz = community["luz"]
     luz.sh("sed -i.before /^postmaster/d /etc/postfix/boxes; systemctl restart postfix")
     restore = "mv /etc/postfix/boxes.before /etc/postfix/boxes; systemctl restart postfix"
-    operator.by_hand("mta_no_postmaster", lambda _: luz.sh(restore))
+    operator.add_manual_step("mta_no_postmaster", lambda _: luz.sh(restore))
     operator.repair("luz")
 
 
@@ -106,6 +106,6 @@ def test_meshd_cannot_read_a_file(community, operator):
 @pytest.mark.remedy("port25_unreachable", "doctor:firewall_blocks")
 def test_a_firewall_blocks_port_25_of_a_relay(community, operator):
     """It is reported once rosa has been a relay for five minutes, so this test comes last."""
-    raise_firewall(community["rosa"], f"iifname {NET}")
+    enable_firewall(community["rosa"], f"iifname {NET}")
     wait_until_rosa_is_unreachable(community)
     operator.repair("rosa")
