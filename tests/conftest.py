@@ -25,21 +25,19 @@ def pytest_addoption(parser):
         default=os.environ.get("MESHD_BUILD", SOURCE / "build/dev"),
         help="meson's build directory (default: $MESHD_BUILD, or build/dev)",
     )
-    group.addoption("--jobs", type=int, default=1, help="number of sandboxes that run at a time")
-    group.addoption("--short", action="store_true", help="leave out the long sandboxes, as dev/check does")
-    group.addoption("--lint", action="append", metavar="FILE", help="the linters read only these files")
+    group.addoption("--jobs", type=int, default=1, help="number of sandboxes to run in parallel")
+    group.addoption("--short", action="store_true", help="skip long-running sandboxes, as dev/check does")
+    group.addoption("--lint", action="append", metavar="FILE", help="lint only these files")
     group.addoption("--host", action="append", metavar="TRAIT,...", help="a machine for tests/hosts")
-    group.addoption(
-        "--dockerd", action="store_true", help="tests/hosts runs Docker's daemon, not its imitation"
-    )
+    group.addoption("--dockerd", action="store_true", help="use the real Docker daemon in tests/hosts")
     group.addoption(
         "--outbound",
         choices=("postfix-friend", "postfix-vps", "exim-friend", "exim-vps"),
         default="postfix-friend",
-        help="the home's server and the kind of exit in tests/e2e/test_outbound_comparison.py",
+        help="mail server and exit type for tests/e2e/test_outbound_comparison.py",
     )
     group.addoption("--deb", help="the package that tests/package installs")
-    group.addoption("--image", help="the archive of dev/image that tests/package loads")
+    group.addoption("--image", help="image archive from dev/image, for tests/package")
     group.addoption(
         "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"
     )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parts of dev/check.
+"""The implementation of dev/check.
 
-run.py       its stages, their order, and the count of the results
-progress.py  shows how far the running stages are
+run.py       runs the stages and counts the results
+progress.py  displays the progress of running stages
 """

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shows how far the running stages of dev/check are, from the counters that their tools write to the logs.
+"""Displays the progress of dev/check, based on the counters in each stage's log.
 
-On a terminal that is one line, which is rewritten each second. A file gets a new line twice a minute.
+On a terminal, a single line is updated every second. Otherwise, a line is printed every 30 seconds.
 """
 
 import contextlib
@@ -14,8 +14,8 @@ import time
 TERMINAL_SECONDS, FILE_SECONDS = 1, 30
 CLEAR_LINE = "\r\x1b[K"
 
-_COUNTER = re.compile(r"^\[? *(\d+)/(\d+)\]? ", re.M)  # of ninja and of meson test
-_PERCENT = re.compile(r"\[ *(\d+)%\]$", re.M)  # of pytest
+_COUNTER = re.compile(r"^\[? *(\d+)/(\d+)\]? ", re.M)  # ninja and meson test
+_PERCENT = re.compile(r"\[ *(\d+)%\]$", re.M)  # pytest
 _FAILURE = re.compile(r"::.* (?:FAILED|ERROR) +\[ *\d+%\]$|^ *\d+/\d+ .* (?:FAIL|ERROR|TIMEOUT) ", re.M)
 
 
@@ -40,13 +40,13 @@ class Progress:
         threading.Thread(target=self._refresh_loop, daemon=True).start()
 
     def say(self, line):
-        """Prints a line that stays."""
+        """Prints a line that the progress display will not overwrite."""
         with self._lock:
             print(f"{CLEAR_LINE if self._is_terminal else ''}{line}", flush=True)
 
     @contextlib.contextmanager
     def watching(self, stage, log_path):
-        """Shows a stage during the block, and then how long it took."""
+        """Displays a stage's progress while the block runs, then prints its duration."""
         began = time.monotonic()
         with self._lock:
             self._logs[stage] = log_path

@@ -36,11 +36,11 @@ SANITIZE_OPTIONS = (
     "-Ddebug=false",
     "-Dfuzz=true",
     "-Dc_args=-fno-sanitize=pointer-overflow"  # allows NULL + 0
-    " -gline-tables-only"  # all that a report needs, and faster than -g
-    " -fno-sanitize-coverage=trace-cmp",  # slow, and of use only in the search for new inputs
+    " -gline-tables-only"  # enough for stack traces, and faster than -g
+    " -fno-sanitize-coverage=trace-cmp",  # slow, and only useful when fuzzing
 )
-PARALLEL_SANDBOXES = 5 * CORES  # they mostly wait; more would only slow each other
-QUICK = "not (sandbox or slow or package)"  # markers of pytest
+PARALLEL_SANDBOXES = 5 * CORES  # sandboxes are mostly idle, but more than this slows them down
+QUICK = "not (sandbox or slow or package)"  # pytest marker expressions
 SERVERS = "sandbox and not package"
 LONG_STAGES = (
     "the long simulation",
@@ -48,8 +48,8 @@ LONG_STAGES = (
     "clang-tidy, musl, Chromium and Prometheus",
 )
 ENTER_SANDBOX = "from tests.support import sandbox; sandbox.enter()"
-PYTEST_FOUND_NO_TEST = 5  # its exit status
-MESSAGE_LINES, MESSAGE_COLUMNS = 6, 600  # of a failed test's message, in the summary
+PYTEST_FOUND_NO_TEST = 5  # exit status
+MESSAGE_LINES, MESSAGE_COLUMNS = 6, 600  # limits for each failure message in the summary
 
 
 def indented(lines):
@@ -57,7 +57,7 @@ def indented(lines):
 
 
 def describe(problem):
-    """Returns the kind of a JUnit problem and the start of its message: a CI may keep no other log."""
+    """Returns a JUnit problem's type and the start of its message, since CI may keep no other log."""
     lines = problem.get("message", "").splitlines()[:MESSAGE_LINES] if problem.tag != "skipped" else []
     return f" ({problem.tag}){indented(lines)}"
 
@@ -104,7 +104,7 @@ class Check:
         return is_built
 
     def meson_test(self, stage, directory, *selection):
-        """Runs test programs. Counts each of their TAP lines, or a program without any as one test."""
+        """Runs test programs. Each TAP line counts as a test, as does a program with no TAP output."""
         record = directory / "meson-logs" / f"{stage}.json"
         record.unlink(missing_ok=True)
         options = ("--no-rebuild", "--print-errorlogs", f"--logbase={stage}", "--timeout-multiplier=5")
@@ -123,9 +123,9 @@ class Check:
                 self.count(f"{title}: {program['result']}", is_ok)
 
     def pytest(self, stage, markers, *selection, is_short=False):
-        """Runs the Python tests that match an expression of markers, against gcc's build.
+        """Runs the Python tests that match a marker expression against the gcc build.
 
-        Only a `selection` of modules may have no such test.
+        Matching no tests is a failure unless `selection` is given.
         """
         record = OUTPUT / f"{stage}.xml"
         record.unlink(missing_ok=True)
@@ -164,7 +164,7 @@ class Check:
 def run_cpu_bound_stages(check):
     """Runs while the tests with servers are waiting. Stages with time limits come last."""
     is_built = check.build(SANITIZE, *SANITIZE_OPTIONS, CC="clang-19", CC_LD="lld")
-    check.build(OUTPUT / "release", "--buildtype=release", "-Dtests=false", CC="gcc")  # -O3 warns about more
+    check.build(OUTPUT / "release", "--buildtype=release", "-Dtests=false", CC="gcc")  # -O3 adds warnings
     check.pytest("slow", "slow and not sandbox")
     if is_built:
         check.meson_test("sanitize", SANITIZE, "--suite=unit")
@@ -215,7 +215,7 @@ def check_all(check, installation):
 
 
 def print_left_out(changed, c_tests, modules):
-    """Names the tests that the change touches too, and that only the whole check runs."""
+    """Lists the affected tests that only the full check runs."""
     marked = [name for name in modules if re.search(r"mark\.(sandbox|slow|package)", Path(name).read_text())]
     if len(marked) > 3:
         marked = sorted({"/".join(Path(name).parts[:2]) for name in marked})
@@ -235,7 +235,7 @@ def check_changed(check, changed):
     markers = quick_markers(check)
     quick, others = touched.c_tests(changed, GCC)
     modules = touched.python_tests(changed)
-    # clang-tidy reads a header as a part of the .c file beside it.
+    # clang-tidy checks a header through the matching .c file.
     linted = [f"--lint={name}" for file in changed for name in {file, re.sub(r"\.h$", ".c", file)}]
     with ThreadPoolExecutor(CORES) as threads:
         stages = [threads.submit(check.pytest, "lint", "not sandbox", "tests/lint", *linted)]
@@ -255,8 +255,8 @@ def parse_arguments():
         "--all", action="store_true", help="every test and linter, and a build with sanitizers"
     )
     scope.add_argument("--unit", action="store_true", help="only the quick tests, which need no root")
-    scope.add_argument("--changed", nargs="*", metavar="FILE", help="only what these files touch; no root")
-    parser.add_argument("--since", metavar="REV", help=f"what --changed compares with ({changes.SINCE_HELP})")
+    scope.add_argument("--changed", nargs="*", metavar="FILE", help="only tests affected by these files")
+    parser.add_argument("--since", metavar="REV", help=f"base revision for --changed ({changes.SINCE_HELP})")
     arguments = parser.parse_args()
     if arguments.since and arguments.changed != []:
         parser.error("--since goes with --changed, without files. Type: dev/check --changed --since REV")
@@ -267,13 +267,13 @@ def parse_arguments():
 
 
 def find_changed(arguments):
-    """Returns the files that --changed stands for, by their paths from the root."""
+    """Returns the files selected by --changed, relative to the source root."""
     if arguments.changed:
         return [str(Path(file).resolve().relative_to(SOURCE)) for file in arguments.changed]
     since = arguments.since or changes.default_revision()
     files = changes.files(since)
     if not files:
-        sys.exit(f"Nothing has changed since {since}. Type: dev/check --changed --since REV")
+        sys.exit(f"Nothing has changed since {since}. Run: dev/check --changed --since REV")
     print(f"Changed since {since}:", *files[:5], *([f"and {len(files) - 5} more"] if files[5:] else []))
     return files
 
@@ -284,11 +284,11 @@ def main():
     os.chdir(SOURCE)
     os.umask(0o022)
     if OUTPUT.exists() and not os.access(OUTPUT, os.W_OK):
-        sys.exit(f"{OUTPUT} belongs to another user. Type: sudo chown -R {os.getuid()} {OUTPUT}")
+        sys.exit(f"{OUTPUT} belongs to another user. Run: sudo chown -R {os.getuid()} {OUTPUT}")
     OUTPUT.mkdir(parents=True, exist_ok=True)
     os.environ.update(LC_ALL="C.UTF-8", LANGUAGE="", TZ="UTC")
     check = Check()
-    with ThreadPoolExecutor(1) as apt:  # it uses one core, so it runs during the build
+    with ThreadPoolExecutor(1) as apt:  # apt uses one core, so it can overlap with the build
         installation = None if arguments.unit or changed else apt.submit(check.install)
         if check.build(GCC, *GCC_OPTIONS, CC="gcc"):
             if arguments.all:

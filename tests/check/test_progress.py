@@ -21,5 +21,5 @@ tests/cli/test_init.py::test_c """
     [("", "a"), (NINJA, "a 12/690"), (MESON, "a 10/150 (1 failed)"), (PYTEST, "a 41 % (1 failed)")],
     ids=["nothing yet", "ninja", "meson", "pytest"],
 )
-def test_it_shows_the_last_counter_and_the_failures(log, text):
+def test_shows_last_counter_and_failure_count(log, text):
     assert describe("a", log) == text

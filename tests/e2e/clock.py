@@ -28,5 +28,5 @@ class Clock:
         self._machine.sh(f"echo +{self._ahead_minutes}m >/etc/clock.new; mv /etc/clock.new /etc/clock")
 
     def skip_until(self, what, predicate):
-        """Skips six minutes at a time, and lets meshd catch up in between."""
+        """Advances the clock in six-minute steps, letting meshd catch up after each one."""
         return wait_until(what, lambda: predicate() or self.skip(6), SECONDS, interval=6)

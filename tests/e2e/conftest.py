@@ -8,5 +8,5 @@ from tests.e2e.operator import Operator
 
 @pytest.fixture
 def operator(request, community):
-    """An Operator who expects the codes in the test's marker `remedy`."""
+    """An Operator that expects the finding codes in the test's `remedy` marker."""
     return Operator(community, request.node.get_closest_marker("remedy").args)

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mail servers with filters, as their operators have set them up before they join. None knows of the mesh.
+"""Mail servers with typical spam filters and no correomesh-specific configuration.
 
-Each function takes a member's machine and a domain, starts a server with a mailbox for marta, and returns
-the machine on which that server runs.
+Each function starts a server for a domain, with a mailbox for marta, and returns the machine it runs on.
 """
 
 from tests.support.acme import create_web_certificate
@@ -51,7 +50,7 @@ submission_over_tls_address: ":465"
 mail_delivery_agent_bin: "/usr/local/bin/deliver"
 mail_log_path: "/var/log/mail.log"
 """
-# With its default limits for the load average, it would turn mail away on a busy machine.
+# The default load average limits would make sendmail refuse mail on a busy test machine.
 _SENDMAIL = f"""include(`/usr/share/sendmail/cf/m4/cf.m4')
 OSTYPE(`linux')
 define(`LOCAL_MAILER_PATH', `/usr/local/bin/deliver')
@@ -64,7 +63,7 @@ define(`confREFUSE_LA', `1000')
 MAILER(`local')
 MAILER(`smtp')
 """
-# Like docker-mailserver's jail. The machine's own addresses can be banned too, as its gateway's can.
+# Modeled on docker-mailserver's jail, which can ban the gateway. This one can ban local addresses.
 _FAIL2BAN = f"""[sshd]
 enabled = false
 [postfix]
@@ -159,7 +158,7 @@ def postfix_with_classic_filters(machine, domain):
 
 
 def exim(machine, domain):
-    """Debian's light build, which has no SPF, with a DNSBL and a check of the body."""
+    """Debian's light build (no SPF support), with a DNSBL and a body check."""
     machine.install_exim(domain)
     _add_marta(machine)
     machine.write("/etc/exim4/rcpt.acl", _EXIM_RCPT_ACL)
@@ -174,7 +173,7 @@ def exim(machine, domain):
 
 
 def opensmtpd(machine, domain):
-    """With its built-in filters. It refuses a listed client in the greeting."""
+    """Uses the built-in filters, which reject a blocklisted client at the greeting."""
     machine.add_packages("opensmtpd")
     _add_marta(machine)
     machine.write("/etc/smtpd.conf", _OPENSMTPD.format(listed=LISTED_ADDRESS, domain=domain))
@@ -184,7 +183,7 @@ def opensmtpd(machine, domain):
 
 
 def chasquid(machine, domain):
-    """It checks SPF, and insists on TLS from each domain that has used it before."""
+    """Checks SPF and requires TLS from any domain that has used it before."""
     certificates, users = f"/etc/chasquid/certs/mail.{domain}", f"/etc/chasquid/domains/{domain}"
     machine.add_packages("chasquid")
     _add_delivery_agent(machine)
@@ -198,7 +197,7 @@ def chasquid(machine, domain):
 
 
 def sendmail(machine, domain):
-    """With a DNSBL. By default it refuses a sender whose domain does not exist."""
+    """Uses a DNSBL. Rejects nonexistent sender domains by default."""
     machine.add_packages("sendmail-bin", "sendmail-cf", "m4")
     _add_delivery_agent(machine)
     machine.write("/etc/mail/local-host-names", f"{domain}\n")
@@ -209,7 +208,7 @@ def sendmail(machine, domain):
 
 
 def postfix_in_a_container(machine, domain):
-    """With a DNSBL, policyd-spf and a check of the body. Like many suites, it trusts its gateway."""
+    """Uses a DNSBL, policyd-spf and a body check. Like many mail suites, it trusts its gateway."""
     container = Machine("box", machine.host)
     attach(machine, "docker0", DOCKER_GATEWAY)
     attach(container, "docker0", CONTAINER_ADDRESS)

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An operator who does what meshctl tells them to, and nothing else. This tests that remedies work.
+"""A simulated operator who tests remedies by doing exactly what meshctl prints.
 
-Findings are identified by their code, or by CODE/DETAIL. "doctor:" in front means that it is read from
-`meshctl doctor`, or that it is a fact which `status` shows as the cause of another finding.
-The remedy itself is read as a person would read it:
+Findings are identified as CODE or CODE/DETAIL. The prefix "doctor:" marks one that comes from `meshctl
+doctor`, or that `status` reports as the cause of another finding. Remedies are parsed as follows:
 
-      COMMAND                     an indented command, to be run here unless the line above says otherwise
-      DOMAIN. MX ...              a record for the registrar
-    Ask NAME to ...               the commands below are for NAME's machine
-    If ...                        this and all later steps apply only if there was nothing to do so far
+      COMMAND          an indented command, run locally unless the line above says otherwise
+      DOMAIN. MX ...   a DNS record to publish
+    Ask NAME to ...    the commands below run on NAME's machine
+    If ...             this and all later steps apply only if no action has been taken yet
 
-A command that prints a further remedy, as the doctor does, is followed too. What cannot be typed, the test
-supplies by Operator.add_manual_step(). No remedy is applied twice: then it has not worked.
+If a command prints another remedy, that remedy is followed too. Tests supply steps other than commands with
+Operator.add_manual_step(). A remedy must work the first time; it is never repeated.
 """
 
 import dataclasses
@@ -28,12 +27,12 @@ from tests.support.world import POOL_PARENT
 DETECTION_SECONDS = 300 + SECONDS  # a successful reachability probe counts for five minutes
 
 # `meshctl check`, the doctor and root's status start many processes, so they are repeated sparingly.
-CHECK_PAUSES_SECONDS = (12, 12, 20, 30)  # after each check; the last one repeats. A remedy starts them anew
+CHECK_PAUSES_SECONDS = (12, 12, 20, 30)  # the last pause repeats; applying a remedy restarts the sequence
 SETTLING_SECONDS = 5  # from a remedy to the next check
-REMEDY_PAUSE_SECONDS = 5  # between two looks for a further remedy
+REMEDY_PAUSE_SECONDS = 5  # polling interval for follow-up remedies
 DOCTOR_PAUSE_SECONDS = 8
 
-# True of a small test community even when all is well.
+# Normal for a small test community, even a healthy one.
 TOLERATED = {
     "single_name_server",
     "no_second_publisher",
@@ -42,10 +41,10 @@ TOLERATED = {
     "pending/port25",
 }
 
-# These outlast the repair of another fault until the next test. Unless expected, they must end unaided.
+# These persist after a fix until meshd's next probe. Unless the test expects them, they must clear unaided.
 _LINGERING_FINDINGS = {"relay_fails", "publisher_reaches_nobody"}
 
-# Whose machines a remedy means where it gives no name.
+# Where to run a remedy that does not identify a member by name.
 _ADDRESSEES = {
     "ask a friend": ["rosa"],
     "ask your friends": ["ana", "rosa"],
@@ -63,7 +62,7 @@ class Finding:
     code: str
     remedy: str
     text: str = ""
-    explained_by: str = ""  # the code of the fact whose remedy this is
+    explained_by: str = ""  # code of the underlying finding that supplied the remedy
 
     def extract(self, pattern):
         """Returns the group of a regular expression in the remedy, or its groups if it has several."""
@@ -82,7 +81,7 @@ def is_tolerated(finding):
 
 
 def _findings(objects, known, prefix=""):
-    """A finding is called CODE/DETAIL if that is among the `known` names."""
+    """Parses findings, using CODE/DETAIL as the code if it appears in `known`."""
     findings = []
     for each in objects:
         code, case = (prefix + name for name in finding_names(each))
@@ -103,12 +102,12 @@ def doctor_findings(community, name, known=()):
 
 
 class Operator:
-    """`expected`: the codes that have to be seen and followed. Nothing is done before the first appears."""
+    """`expected` lists the codes whose remedies must be followed. Work starts when the first appears."""
 
     def __init__(self, community, expected):
         self._community, self._expected = community, expected
         self._actions, self._followed = {}, []
-        self.gone = set()  # names of members whose operators can no longer be asked
+        self.gone = set()  # members whose operators are no longer available
         self._check_count, self._next_check, self._next_remedy = 0, 0, 0
 
     @property
@@ -120,13 +119,13 @@ class Operator:
         self._actions[code] = action
 
     def repair(self, name):
-        """Follows the remedies on a member's screens until all is well, and a message reaches luz."""
+        """Follows a member's remedies until it is healthy, then checks that a message reaches luz."""
         if self._expected[0].startswith("doctor:"):
             self._repair_by_doctor(name)
         else:
             self._repair_by_status(name)
         missing = set(self._expected) - {finding.code for finding in self._followed}
-        assert not missing, f"no screen has shown {missing}"
+        assert not missing, f"expected findings never appeared: {missing}"
         self._community.mail.deliver("marta@luz.example")
 
     # --- reading the screens ---
@@ -147,12 +146,12 @@ class Operator:
         wait_until(f"{name}'s doctor finds nothing", is_repaired, interval=DOCTOR_PAUSE_SECONDS)
 
     def _problems(self, name, tolerated, as_root=False):
-        """Only root sees the remedies that are to be followed."""
+        """Only root sees the complete remedies."""
         findings = _findings(self._community.findings(name, as_root), self._known)
         return [each for each in findings if each.code not in tolerated]
 
     def _check_if_due(self, name):
-        """Types `meshctl check`, unless it is too early for that. Returns whether it did."""
+        """Runs `meshctl check` if it is due. Returns whether it ran."""
         if time.monotonic() < self._next_check:
             return False
         self._community[name].sh("meshctl check", check=False)
@@ -164,7 +163,7 @@ class Operator:
         return finding.remedy and finding.code not in _LINGERING_FINDINGS - set(self._expected)
 
     def _is_new(self, finding):
-        """A remedy takes a moment, so a finding that has been followed may still be shown."""
+        """Filters out findings already acted on, which may take a moment to clear."""
         return all((each.code, each.remedy) != (finding.code, finding.remedy) for each in self._followed)
 
     def _repair_by_status(self, name):
@@ -231,7 +230,7 @@ class Operator:
         return bool(records)
 
     def _addressees(self, name, line):
-        """Returns the members who are to type the line's command."""
+        """Returns the members who should run the commands that follow this line."""
         if "ask for their key line" in line:
             return []  # only the test knows who the unknown peer is
         if "you and all your friends" in line:
@@ -245,7 +244,7 @@ class Operator:
         return [asked[1] if asked else name]
 
     def _run_command(self, name, addressee, command):
-        """Types a command of `name`'s remedy at the addressee's machine. Returns whether it did anything."""
+        """Runs a command from `name`'s remedy on the addressee's machine. Returns whether it took action."""
         community = self._community
         if command == "meshctl friend add":
             line = community.key_line("ana" if addressee == name else name)
@@ -269,7 +268,7 @@ class Operator:
         return True
 
     def _friends_problems(self, name):
-        """Returns the findings of a friend's status that the test expects; if there are none, all of them."""
+        """Returns the expected findings in a friend's status, or all findings if none was expected."""
         problems = list(filter(self._is_actionable, self._problems(name, TOLERATED, as_root=True)))
         return [each for each in problems if each.code in self._expected] or problems
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an operator does to send through exits."""
+"""The operator's steps for setting up outbound mail."""
 
 import re
 
@@ -11,7 +11,7 @@ def spf_records(text):
 
 
 def publish_spf(community, text):
-    """Makes each SPF record in the text the only one of its domain."""
+    """Publishes each SPF record in the text, replacing the domain's existing one."""
     for record in spf_records(text):
         domain = record.partition(". TXT")[0]
         others = [line for line in community.zones[domain].splitlines() if "v=spf1" not in line]
@@ -26,7 +26,7 @@ def printed_blocks(output):
 
 
 def run_printed_commands(machine, output):
-    """Types all commands that the output asks for, in one shell. Fails if one does."""
+    """Runs all commands printed in the output in a single shell. Fails if any command fails."""
     lines = [
         line for sentence, lines in printed_blocks(output) if sentence.endswith("run:") for line in lines
     ]
@@ -35,7 +35,7 @@ def run_printed_commands(machine, output):
 
 
 def set_up(community, name):
-    """Types `meshctl setup outbound`, and does what it says."""
+    """Runs `meshctl setup outbound` and follows its instructions."""
     output = community[name].sh(SETUP, check=False)
     if "Nothing was changed" in output:
         community.on_command(name, SETUP, output)

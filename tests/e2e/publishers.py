@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three publishers without domains, and what Unbound, BIND and PowerDNS Recursor make of their zone.
+"""Three publishers without domains, whose zone is validated by Unbound, BIND and PowerDNS Recursor.
 
-ana has NSD, rosa Knot, and paz PowerDNS with Debian's default backend. tests/dns/test_secondaries.py has
-BIND, and PowerDNS with a database.
+ana runs NSD, rosa runs Knot, and paz runs PowerDNS with Debian's default backend. For BIND and
+database-backed PowerDNS, see tests/dns/test_secondaries.py.
 """
 
 import itertools
@@ -33,14 +33,14 @@ def create_community(build):
     community = Community(build, "bridge")
     dnssec.sign_world(community)
     community.resolvers = dnssec.Resolvers(community)
-    community.delegation = {}  # name: the NS and glue records that its `setup publisher` has printed
+    community.delegation = {}  # name: the NS and glue records printed by `setup publisher`
     community.names = []  # KEY16.POOL of the members
     for number, name in enumerate(UNITS, 11):
         community.add_relay(name, number)
         community.names.append(community.mx(name))
     community.befriend("ana", "rosa", "paz")
     community["paz"].add_packages("pdns-backend-bind")
-    community.signer.install_anchor(community["paz"])  # the packages have covered it
+    community.signer.install_anchor(community["paz"])  # add_packages() hid the anchor
     community["paz"].sh("cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: .")
     return community
 
@@ -69,7 +69,7 @@ def publish(c, *names):
 
 
 def assert_all_validate(c):
-    """Asks for names, the wildcard and denials. Resolvers spread the questions over the servers."""
+    """Queries member names, the wildcard and nonexistent records. Resolvers may use any name server."""
     unknown = [f"nobody{next(_numbers)}.{POOL}" for _ in range(4)]
     questions = [(name, kind) for name in c.names + unknown for kind in ("A", "AAAA")]
     questions += [(f"_25._tcp.{name}", "TLSA") for name in c.names + unknown]
@@ -77,9 +77,9 @@ def assert_all_validate(c):
 
 
 def query_apex(c, publisher, kind):
-    """Returns the RRset at the apex and its signatures, from one name server.
+    """Returns an apex RRset and its signatures from one name server.
 
-    It asks by UDP first, as a resolver does. NSD resets open TCP connections when it loads a new copy.
+    Tries UDP first, like a resolver, because NSD resets open TCP connections when it reloads a zone.
     """
     query = dns.message.make_query(POOL, kind, want_dnssec=True)
     with c.external.network():
@@ -88,7 +88,7 @@ def query_apex(c, publisher, kind):
 
 
 def assert_any_mix_validates(c, *publishers):
-    """A resolver may have the DNSKEY set of one server, and the answer of another."""
+    """A resolver may validate one server's answer with another server's DNSKEY set."""
     for one, other in itertools.product(publishers, repeat=2):
         dns.dnssec.validate(
             *query_apex(c, other, "SOA"), {dns.name.from_text(POOL): query_apex(c, one, "DNSKEY")[0]}
@@ -104,19 +104,19 @@ def serial(c, publisher):
 
 
 def set_clock(machine, offset):
-    """Sets the clock of FAKETIME by a rename, since a running meshd reads the file."""
+    """Sets the FAKETIME offset atomically, since a running meshd reads the file."""
     machine.write("/etc/clock.new", offset)
     os.rename(machine.path("/etc/clock.new"), machine.path("/etc/clock"))
 
 
 def restart_meshd(c, name, environment=""):
-    """Returns when the name server has a copy from the new process."""
+    """Restarts meshd and waits until the name server has transferred the zone from it."""
     c[name].sh(f"systemctl stop {MESHD}")
     before = serial(c, name)
     c[name].sh(f"{environment} systemctl start {MESHD}")
 
     def is_new():
-        """A higher serial alone may be the old process's last, which the name server was still loading."""
+        """A higher serial is not enough: it could come from a late transfer from the old process."""
         served = serial(c, name)
         return served > before and f" {served} " in c[name].sh(f"dig +short -p 42 @127.0.0.1 {POOL} SOA")
 
@@ -129,6 +129,6 @@ def finding(c, name, code):
 
 
 def follow_doctor(c, name):
-    """Types what the doctor says first, and agrees if it asks."""
+    """Runs the first command that `meshctl doctor` suggests, answering yes to any prompt."""
     remedy = re.search(r"^    (meshctl .*)$", c[name].sh("meshctl doctor", check=False), re.M)[1]
     c[name].run("sh", "-c", remedy, input="y\n")

@@ -27,7 +27,7 @@ class Rescue:
         def has_all():
             output = self.output()
             if self.process.poll() is not None:
-                raise subprocess.SubprocessError(f"it has ended: {self.output()}")
+                raise subprocess.SubprocessError(f"rescue exited: {self.output()}")
             assert all(text in output for text in texts), output
             return True
 
@@ -37,7 +37,7 @@ class Rescue:
         self.wait_for(*(f"  message {number}\n" for number in numbers))
 
     def end(self, number=None):
-        """Sends it a signal, if one is given. Returns the output, once it has ended well."""
+        """Sends signal `number`, if given, waits for a successful exit, and returns the output."""
         if number:
             self.process.send_signal(number)
         assert self.process.wait(SECONDS) == 0, self.output()

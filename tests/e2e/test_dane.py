@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""DANE from real senders to the relays, an attacker on the path, and the switch that turns it on.
+"""Enabling DANE, and using it between real senders and relays with an on-path attacker.
 
-ana (NSD) and rosa (Knot) publish the pool. They and paz relay for luz; rosa's relay stands in front of her
-own Postfix. The senders are Postfix and Exim.
+ana (NSD) and rosa (Knot) publish the pool. They and paz relay for luz; rosa's relay runs in front of her
+Postfix. The senders are Postfix and Exim.
 """
 
 import contextlib
@@ -54,7 +54,7 @@ def attacker(c):
 
 @contextlib.contextmanager
 def routes(machines, *specifications):
-    """Gives the machines these routes for a while."""
+    """Adds these routes to the machines for the duration of the block."""
     for machine in machines:
         machine.sh(" && ".join(f"ip route add {route}" for route in specifications))
     try:
@@ -81,7 +81,7 @@ def send_by_postfix(c, outcome):
 
 
 def send_by_exim(c):
-    """Makes one attempt to deliver a message. Returns its number, and what Exim has logged."""
+    """Makes one delivery attempt. Returns the message number and Exim's log."""
     number = len(c.mail.sent) + 1
     c.mail.sent[number] = MARTA
     c.exim.sh("rm -f /var/spool/exim4/db/* /var/log/exim4/mainlog")
@@ -90,7 +90,7 @@ def send_by_exim(c):
 
 
 def assert_verified(c, relay):
-    """Both senders deliver through this relay at the first attempt, and have verified it."""
+    """Checks that both senders authenticate this relay and deliver on the first attempt."""
     address = re.escape(c[relay].public)
     with routes(senders(c), *(f"prohibit {c[name].public}" for name in RELAYS if name != relay)):
         start = len(c.external.read("/var/log/mail.log"))
@@ -108,7 +108,7 @@ def expire_caches(c):
 
 def retry_and_wait(c, numbers):
     def is_flushed():
-        """An attempt that was under way during the last flush has used the old answers."""
+        """Flushes repeatedly, since an attempt already in progress uses stale DNS answers."""
         c.external.sh("postqueue -f")
         c.exim.sh("exim4 -qff")
         return not c.external.sh("postqueue -j") and MARTA not in c.exim.sh("exim4 -bp")
@@ -141,7 +141,7 @@ def test_without_a_ds_mail_arrives_as_before(c):
 
 
 def test_without_a_ds_the_attacker_gets_the_mail(c, attacker):
-    """So the attacks below are real ones."""
+    """Control case: shows that the attacks below work without DANE."""
     with through_attacker(c, senders(c), RELAYS):
         send_by_postfix(c, "status=sent")
         send_by_exim(c)
@@ -180,7 +180,7 @@ def test_a_relay_changes_its_key_without_a_failed_delivery(c):
             assert len(copies) == 1 and copies != {before}, copies
             return copies.pop()
 
-        return wait_until("both name servers serve other TLSA records", has_changed, SECONDS, interval=1)
+        return wait_until("both name servers serve new TLSA records", has_changed, SECONDS, interval=1)
 
     old = wait_for_change(None)
     paz.sh("meshctl setup mx-key --yes")
@@ -192,16 +192,16 @@ def test_a_relay_changes_its_key_without_a_failed_delivery(c):
     paz.sh(f"touch -d '-61 min' /etc/meshd/{NET}/mx-next.pem")
     expire_caches(c)
     assert_verified(c, "paz")
-    # If a name server is slow to answer, it fails and changes nothing.
-    wait_until("paz shows the next key", lambda: paz.sh("meshctl setup mx-key --yes"), interval=2)
+    # The command fails harmlessly if a name server is slow to respond.
+    wait_until("paz switches to the next key", lambda: paz.sh("meshctl setup mx-key --yes"), interval=2)
     assert_verified(c, "paz")
     assert wait_for_change(both) not in (old, both)
     expire_caches(c)
     assert_verified(c, "paz")
 
 
-def test_a_relay_with_a_wrong_key_leaves_dns(c):
-    """Until then, both senders go on to the next address."""
+def test_withdraws_relay_with_wrong_key(c):
+    """Until the relay is withdrawn, both senders fall back to the next address."""
     paz = c["paz"]
     paz.sh(
         f"sed -i '/^tls_server_sni_maps/s/mx.pem/tls.pem/' {RELAY_CONFIG}/main.cf; systemctl reload {RELAY}"
@@ -216,8 +216,8 @@ def test_a_relay_with_a_wrong_key_leaves_dns(c):
 
 
 @pytest.mark.parametrize("tls_level", ["may", "none"])
-def test_an_attacker_at_port_25_gets_nothing(c, attacker, tls_level):
-    """With its own certificate, and without STARTTLS."""
+def test_smtp_interceptor_gets_no_mail(c, attacker, tls_level):
+    """The attacker either presents its own certificate or strips STARTTLS."""
     attacker.sh(f"postconf -e smtpd_tls_security_level={tls_level}; systemctl restart postfix")
     with through_attacker(c, senders(c), RELAYS):
         first = send_by_postfix(c, r"dsn=4\.7\.\d, status=deferred")
@@ -229,7 +229,7 @@ def test_an_attacker_at_port_25_gets_nothing(c, attacker, tls_level):
 
 @pytest.mark.parametrize("is_signed", [False, True])
 def test_an_attacker_who_forges_dns_gets_nothing(c, attacker, is_signed):
-    """It answers in place of both name servers: without signatures, and with a key of its own."""
+    """The attacker impersonates both name servers, with a zone that is unsigned or signed with its key."""
     zone = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA a b 1 60 30 2419200 60\n@ NS a\n* A {ATTACKER}\n"
     attacker.write("/etc/nsd/forged", zone)
     listen = "".join(f" ip-address: {c[name].public}\n" for name in PUBLISHERS)
@@ -265,7 +265,7 @@ def test_an_old_mx_without_tlsa_is_a_warning(c):
 
 
 @pytest.mark.remedy("ds_wrong", "ds_wrong/missing", "ds_wrong/unknown_key")
-def test_a_mistyped_ds_costs_a_retry(c):
+def test_mistyped_ds_only_delays_mail(c):
     right = [line for line in c.zones[POOL_PARENT].splitlines() if " DS " in line]
     dnssec.delete_records(c, *right)
     c.add_records(POOL_PARENT, f"{POOL}. DS 12345 13 2 {'ab' * 32}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signers without a shared secret: paz is added as a publisher, and others fail. See publishers.py."""
+"""Multi-signer DNSSEC: adding a publisher, and publisher failures. See publishers.py."""
 
 import re
 import time
@@ -41,8 +41,8 @@ def test_two_publishers_turn_dnssec_on(c):
     assert_any_mix_validates(c, "ana", "rosa")
 
 
-def test_a_member_that_says_it_publishes_gets_no_key_into_the_set(c):
-    """Its card has a DNSKEY from now on. It is told to add its DS, and not yet its NS (SPEC 10.1)."""
+def test_publisher_without_ds_is_excluded_from_dnskey_set(c):
+    """paz's card now has a DNSKEY. Setup prints her DS record but no NS record yet (SPEC 10.1)."""
     output = set_up(c, "paz")
     assert len(dnssec.printed_ds(output)) == 1 and not printed_delegation(output)
     restart_meshd(c, "ana")
@@ -59,15 +59,15 @@ def test_a_publisher_is_added(c):
     assert_all_validate(c)
 
 
-def test_all_validate_while_a_publisher_is_down(c):
-    """This uses the time for which paz has to wait."""
+def test_resolvers_validate_while_publisher_is_down(c):
+    """Runs while paz is waiting to add her NS record, to save time."""
     c["rosa"].sh("systemctl stop knot")
     c.resolvers.restart()
     assert_all_validate(c)
     c["rosa"].sh("systemctl start knot")
 
 
-def test_the_new_publisher_is_delegated_to(c):
+def test_new_publisher_joins_delegation(c):
     dnssec.wait_for_step(c, "paz", "add-ns")
     c.delegation["paz"] = printed_delegation(set_up(c, "paz"))
     c.add_records(POOL_PARENT, *c.delegation["paz"])
@@ -95,7 +95,7 @@ def test_a_name_server_without_signatures_is_a_warning(c):
     dnssec.wait_for_step(c, "paz", "none")
 
 
-def test_a_dead_signer_lets_the_copy_expire_first_and_a_repaired_one_renews_it(c):
+def test_broken_signer_stops_serving_zone_until_fixed(c):
     """Days pass, and nothing in the zone changes."""
     ana = c["ana"]
     set_clock(ana, "+0")
@@ -103,7 +103,7 @@ def test_a_dead_signer_lets_the_copy_expire_first_and_a_repaired_one_renews_it(c
     ana.sh(f"chmod g-r /etc/meshd/{NET}/key")
     set_clock(ana, "+3d")
     c.wait_for_finding("ana", "zone_update_failed")
-    # Another update may have failed before meshd has read its clock anew.
+    # The finding may be from an update that failed before meshd saw the clock change.
     c.wait_for_output("ana", f"dig -p 42 @127.0.0.1 {POOL} SOA", "REFUSED")
     assert_all_validate(c)
     ana.sh(f"chmod g+r /etc/meshd/{NET}/key")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signers without a shared secret: rosa is removed, and the others' copies grow old. See publishers.py."""
+"""Multi-signer DNSSEC: removing a publisher, and aging zone copies. See publishers.py."""
 
 import time
 
@@ -54,7 +54,7 @@ def test_a_publisher_is_removed(c):
 
 
 @pytest.mark.remedy("ds_not_validated")
-def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
+def test_keys_survive_restart_and_bogus_ds_set(c):
     """paz's trust anchor is wrong, which has the same effect as a forged answer."""
     paz = c["paz"]
     paz.write("/etc/root.key", f". DS 12345 13 2 {'ab' * 32}\n")
@@ -66,8 +66,8 @@ def test_the_keys_outlast_a_restart_and_a_ds_set_that_does_not_validate(c):
     wait_until("paz validates again", lambda: dnssec.pool_state(c, "paz")["step"] != "lookup-failed")
 
 
-def test_a_start_without_a_network_and_with_a_wrong_clock_keeps_the_signatures(c):
-    """SPEC 10.8. Only meshd is cut off, so that its name server can still be asked."""
+def test_offline_start_with_wrong_clock_keeps_signatures(c):
+    """SPEC 10.8. Only meshd is cut off, so the name server can still be queried."""
     ana = c["ana"]
     ana.sh(f"systemctl stop {MESHD}")
     before = serial(c, "ana")
@@ -76,7 +76,7 @@ def test_a_start_without_a_network_and_with_a_wrong_clock_keeps_the_signatures(c
     ana.sh(f"{FAKETIME} systemctl start {MESHD}")
     warm_up_end = time.monotonic() + WARM_UP_SECONDS
     c.wait_for_finding("ana", "ds_not_validated")
-    time.sleep(max(0, warm_up_end - time.monotonic()))  # no event shows that nothing is signed
+    time.sleep(max(0, warm_up_end - time.monotonic()))  # nothing should happen, so we cannot poll
     assert serial(c, "ana") == before
     set_clock(ana, "+0")
     ana.run("nft", "delete table inet offline")
@@ -96,8 +96,8 @@ def test_the_ds_of_the_removed_publisher_is_deleted(c):
     assert_all_validate(c)
 
 
-def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
-    """The signers' clocks are set back, since those of the resolvers cannot all be set forward."""
+def test_resolvers_validate_diverged_27_day_old_zones(c):
+    """Sets the signers' clocks back, because not all resolvers' clocks can be advanced."""
     for name in ("paz", "ana"):
         c[name].write("/etc/clock", "-27d")
         restart_meshd(c, name, FAKETIME)
@@ -118,7 +118,7 @@ def test_all_validate_copies_that_differ_and_were_signed_27_days_ago(c):
 
 
 @pytest.mark.remedy("ns_faulty/expiring")
-def test_few_days_of_signature_left_are_a_warning(c):
+def test_warns_about_expiring_signatures(c):
     c["rosa"].sh(f"systemctl start {MESHD}")
     assert finding(c, "rosa", "ns_faulty/expiring")["count"] == 2
     for name in ("ana", "paz"):
@@ -128,4 +128,4 @@ def test_few_days_of_signature_left_are_a_warning(c):
         servers = dnssec.pool_state(c, "ana")["servers"]
         return [server.get("days_left", 0) >= 29 for server in servers] == [True, True]
 
-    wait_until("both copies are signed anew", are_renewed, SECONDS, interval=2)
+    wait_until("both zones are re-signed", are_renewed, SECONDS, interval=2)

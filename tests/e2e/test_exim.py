@@ -53,24 +53,24 @@ def at_relay(community):
 
 
 def begin(session, parameters=""):
-    """Begins a transaction anew. Returns the reply to its recipient."""
+    """Starts a new transaction and returns the reply to RCPT."""
     session.command("RSET")
     session.command(f"MAIL FROM:<{EXTERNAL_SENDER}>{parameters}")
     return session.command(f"RCPT TO:<postmaster@{LUZ}>")
 
 
-def test_idle_transactions_at_a_relay_leave_exim_to_others(community):
-    """SPEC 9.4. Exim takes 20 connections."""
+def test_idle_relay_clients_do_not_exhaust_exim(community):
+    """SPEC 9.4. Exim allows 20 connections."""
     with contextlib.ExitStack() as stack:
         for _ in range(30):
             session = stack.enter_context(at_relay(community))
             wait_until("the recipient is accepted", lambda each=session: begin(each).startswith("250"))
         with at_relay(community) as honest:
-            wait_until("there is a place", lambda: begin(honest).startswith("250"))
+            wait_until("a connection slot is free", lambda: begin(honest).startswith("250"))
         community.mail.deliver(*RECIPIENTS)
 
 
-def test_status_names_the_relay_whose_clients_keep_exim_busy(community):
+def test_status_identifies_relay_that_saturates_exim(community):
     is_over = threading.Event()
 
     def keep_busy(session):
@@ -102,7 +102,7 @@ def test_the_relay_queues_while_the_home_is_down(community):
     numbers = community.mail.send(*RECIPIENTS)
     community.mail.wait_until_relayed()
     with at_relay(community) as session:
-        assert begin(session, " SIZE=60000000").startswith("452 4.3.4")  # Exim takes 50 MiB
+        assert begin(session, " SIZE=60000000").startswith("452 4.3.4")  # Exim's limit is 50 MiB
     community["luz"].sh(f"systemctl start exim4 meshd@{NET}")
     community.mail.wait(numbers)
 

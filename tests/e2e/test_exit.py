@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Exits without a pool, and a receiver that checks PTR, HELO and SPF (SPEC 8.15).
+"""Exits without a pool, sending to a server that checks PTR, HELO and SPF (SPEC 8.15).
 
-ana has a bare VPS, and at first only the friend luz. rosa joins later: she is behind NAT, and her relay
-stands in front of her own server. The tests submit at port 2587 with luz's key, as her ingress does.
+ana has a bare VPS and one friend, luz. rosa joins later, behind NAT, with a relay in front of her mail
+server. The tests act as luz's ingress, submitting on port 2587 with her key.
 """
 
 import contextlib
@@ -79,7 +79,7 @@ def session(community, at="ana"):
 
 
 def submit(community, recipient, subject, sender=MARTA, at="ana"):
-    """Returns the reply that has refused the message, or else the last one."""
+    """Returns the reply to RCPT if it is negative, or else the final reply."""
     with session(community, at) as client:
         client.mail(sender)
         code, text = client.rcpt(recipient)
@@ -96,7 +96,7 @@ def probe(community, at="ana"):
 
 
 def wait_for_probe(community, at="ana"):
-    wait_until(f"{at} would take luz's mail", lambda: probe(community, at)[:3] == "250", SECONDS, interval=1)
+    wait_until(f"{at} accepts luz's probe", lambda: probe(community, at)[:3] == "250", SECONDS, interval=1)
 
 
 def wait_for_message(machine, subject):
@@ -122,7 +122,7 @@ def codes(status):
     return [name for warning in status["warnings"] for name in finding_names(warning)]
 
 
-def test_one_command_makes_a_fresh_server_an_exit_and_says_what_it_lends(community):
+def test_setup_exit_configures_fresh_server_and_explains_risks(community):
     ana = community["ana"]
     assert "from 1 to 100000" in ana.sh("meshctl setup exit many --yes", check=False)
     plan = " ".join(ana.sh("meshctl setup exit --dry-run", check=False).split())
@@ -134,7 +134,7 @@ def test_one_command_makes_a_fresh_server_an_exit_and_says_what_it_lends(communi
 
 
 @pytest.mark.remedy("exit_port_blocked")
-def test_it_takes_no_mail_while_port_25_is_blocked(community):
+def test_defers_mail_while_port_25_is_blocked(community):
     """SPEC 8.15"""
     assert re.match("450 .*port 25 is blocked", submit(community, EXTERNAL_SENDER, "blocked"))
     assert re.match("450 .*port 25 is blocked", probe(community))
@@ -145,7 +145,7 @@ def test_it_takes_no_mail_while_port_25_is_blocked(community):
     assert status["exit"]["port"] == "open" and "exit_port_blocked" not in codes(status)
 
 
-def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
+def test_strict_receiver_accepts_message_and_bounce(community):
     """SPEC 8.15"""
     name = provider_hostname(community["ana"].public)
     community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", name)
@@ -154,7 +154,7 @@ def test_a_strict_receiver_takes_a_message_and_a_bounce(community):
         message = wait_for_message(community.external, result)
         assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {helo} ")
         assert not re.search("secret|10[.]66|invalid", str(message))
-    community.external.sh("rm /var/home/nico/Maildir/new/*")  # it would count as a bounce of its own mail
+    community.external.sh("rm /var/home/nico/Maildir/new/*")  # Mail.wait() would see a bounce
 
 
 def test_a_probe_is_not_counted_and_carries_no_message(community):
@@ -165,7 +165,7 @@ def test_a_probe_is_not_counted_and_carries_no_message(community):
     assert (sender["member"]["name"], sender["used"]) == ("luz", 2)
 
 
-def test_an_unknown_user_at_a_routed_domain_gives_a_bounce(community):
+def test_unknown_user_in_routed_domain_bounces(community):
     send(community, f"nobody@{LUZ}", "mistyped")
     bounce = wait_for_message(community["luz"], "mistyped")
     assert "<MAILER-DAEMON@exit.invalid>" in bounce["From"]
@@ -179,7 +179,7 @@ def test_a_bounce_that_fails_is_dropped(community):
     assert not any("dead end" in each.text for each in mailbox_messages(community["luz"]))
 
 
-def test_a_static_route_takes_the_place_of_the_mx(community):
+def test_static_route_overrides_mx(community):
     community.run("luz", "meshctl domain add inside.example")
     community["ana"].sh(f"echo 'inside.example from luz' >>/etc/meshd/{NET}/domains")
     community.wait_for_output("ana", f"cat /var/lib/meshd/{NET}/tables/milter/routes", "inside.example")
@@ -192,7 +192,7 @@ def test_a_static_route_takes_the_place_of_the_mx(community):
     assert community["ana"].public in wait_for_message(community["luz"], "inside")["Received"]
 
 
-def test_mail_waits_rather_than_leave_over_ipv6_and_both_ends_show_it(community):
+def test_never_falls_back_to_ipv6_and_reports_stuck_mail(community):
     """SPEC 8.15, 8.13"""
     add_address(community["ana"], "wan", "2001:db8::11")
     add_address(community.external, "wan", EXTERNAL6)
@@ -229,7 +229,7 @@ def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community)
 
 
 @pytest.mark.remedy("exit_name_wrong")
-def test_a_wrong_name_warns_and_stops_nothing(community):
+def test_wrong_helo_name_only_warns(community):
     ana = community["ana"]
     assert exit_of(community)["names"] == "ok"
     community.run("ana", f"meshctl config set helo_name {community.external.host}")
@@ -269,17 +269,17 @@ def test_behind_nat_the_operators_server_sees_the_public_address(community):
     assert re.match(f"Pass.*client-ip={rosa.public};", wait_for_message(rosa, "operator")["Received-SPF"])
 
 
-def test_an_mx_that_the_resolver_has_at_loopback_is_no_loop(community):
-    """So systemd-resolved answers for the machine's own name, if /etc/hosts has it at 127.0.0.1."""
+def test_mx_resolving_to_loopback_is_not_a_loop(community):
+    """systemd-resolved gives this answer for the local host name if /etc/hosts maps it to 127.0.0.1."""
     community.set_zone(ROSA, "@ MX 10 mail\nmail A 127.0.0.1")
     community.registrar.sh("systemctl restart unbound")
     send(community, f"pepe@{ROSA}", "loopback", at="rosa")
     assert wait_for_message(community["rosa"], "loopback")["Received-SPF"].startswith("Pass")
 
 
-def test_undo_ends_the_exit_and_leaves_the_relay(community):
+def test_undo_exit_keeps_relay(community):
     community.run("ana", "meshctl undo exit; meshctl relay-config")
-    wait_until("ana is no exit", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
+    wait_until("ana's exit is off", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
     wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
     community.mail.deliver(MARTA)
 
@@ -295,7 +295,7 @@ def test_queued_outbound_mail_fills_the_quota(community):
     assert re.match("450 .*too much", submit(community, EXTERNAL_SENDER, "more", at="rosa"))
 
 
-def test_a_blocked_friends_queued_mail_does_not_leave(community):
+def test_does_not_send_blocked_friends_queued_mail(community):
     """SPEC 8.15"""
     assert "will bounce" in community.run("rosa", "meshctl block luz")
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")

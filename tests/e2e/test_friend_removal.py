@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two friends part, in the VPNs of `meshctl init` and without a pool (SPEC 7.6).
+"""Friend removal, on VPNs created by `meshctl init` and without a pool (SPEC 7.6).
 
-luz has the mailboxes, and a relay of her own. ana relays for her.
+luz runs a mail server and a relay. ana also relays for her.
 """
 
 import re
@@ -74,13 +74,13 @@ class Scenario:
         return community
 
     def has_link(self, community, name):
-        """Tests whether any file of the VPN, or the running WireGuard, has the other's address."""
+        """Returns whether the peer's address is in any VPN file or the live WireGuard configuration."""
         (other,) = {"luz", "ana"} - {name}
         pattern = community.key_line(other).split()[3].replace(":", ".")
         line = f"{{ cat $(find /etc/{self.kind} -type f); wg show; }} 2>&1 | grep -c {pattern}"
         return community[name].sh(line, check=False).strip() != "0"
 
-    def test_both_remove_each_other_while_the_home_is_away(self, community):
+    def test_mutual_removal_while_home_is_down(self, community):
         community["luz"].sh(f"systemctl stop {INGRESS}")
         queue_at(community, "ana", 3)
         output = community.run("luz", "meshctl friend remove ana")
@@ -97,11 +97,11 @@ class Scenario:
         community["luz"].sh(f"systemctl restart {self.unit} meshd@{NET} {INGRESS}")
         wait_until_delivered(community, 3)
 
-    def test_luz_is_red_while_her_mx_leads_to_ana(self, community):
+    def test_status_fails_while_mx_points_to_former_friend(self, community):
         assert community["ana"].public in community.wait_for_finding("luz", "mx_addresses_wrong")["text"]
         assert community.status("luz")["state"] == "failing"
 
-    def test_the_link_ends_by_itself(self, community):
+    def test_vpn_link_is_removed_automatically(self, community):
         assert self.has_link(community, "luz") and self.has_link(community, "ana")
         clock = Clock(community["ana"])
         clock.skip_until("ana has no route", lambda: "route deleted" in community["ana"].sh("meshctl log"))
@@ -111,7 +111,7 @@ class Scenario:
         community["ana"].sh(f"systemctl restart meshd@{NET}")
 
     @pytest.mark.remedy("friend_removed_us")
-    def test_only_luz_removes_ana_who_is_off(self, community):
+    def test_one_sided_removal_while_relay_is_offline(self, community):
         befriend_again(community)
         community["luz"].sh(f"systemctl stop {INGRESS}")
         queue_at(community, "ana", 2)
@@ -126,7 +126,7 @@ class Scenario:
         assert "friend_removed_us" not in [each["code"] for each in community.findings("ana")]
 
     @pytest.mark.remedy("former_friend_away")
-    def test_mail_follows_the_mx_at_anas_word(self, community):
+    def test_forwards_queued_mail_to_mx_on_request(self, community):
         befriend_again(community)
         community["luz"].sh(f"systemctl stop {self.unit}")
         send_through(community, "ana")
@@ -140,14 +140,14 @@ class Scenario:
         wait_until("the mail has left", lambda: community["ana"].sh(flush) and not queued_at_ana(community))
         wait_until_delivered(community, 6)
 
-    def test_the_link_ends_after_16_days_whatever_meshd_says(self, community):
+    def test_vpn_link_always_expires_after_16_days(self, community):
         assert self.has_link(community, "ana")
         community["ana"].sh(
             f'sed -i "s/removed [-0-9]*/removed $(date -u -d -16days +%F)/" /etc/meshd/{NET}/friends'
         )
         wait_until("ana has dropped the link", lambda: not self.has_link(community, "ana"), SECONDS)
 
-    def test_a_block_ends_the_link_at_once(self, community):
+    def test_block_removes_vpn_link_immediately(self, community):
         community.run("luz", "meshctl friend remove ana")
         assert self.has_link(community, "luz")
         community.run("luz", "meshctl block ana")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names that a relay without a pool shows to a strict server (SPEC 8.16). Its host name is short."""
+"""The names that a relay with no pool and no FQDN presents to a strict server (SPEC 8.16)."""
 
 import email
 import re
@@ -55,7 +55,7 @@ def take_message(community):
 
 
 def take_bounce(community):
-    """Has a message expire in ana's queue."""
+    """Expires a message in ana's queue and returns the bounce."""
     community["luz"].sh(f"systemctl stop {INGRESS}")
     community.mail.send(f"marta@{LUZ}")
     wait_until("ana has deferred it", lambda: '"deferred"' in community.queue("ana"), SECONDS, interval=1)
@@ -63,7 +63,7 @@ def take_bounce(community):
     return take_message(community)
 
 
-def test_an_alert_arrives_under_the_name_of_the_address(community):
+def test_alert_uses_ptr_name(community):
     name = provider_hostname(community["ana"].public)
     wait_for_banner(community, name)
     community.run("ana", f"meshctl config set alert_to {EXTERNAL_SENDER}")
@@ -72,8 +72,8 @@ def test_an_alert_arrives_under_the_name_of_the_address(community):
     community.run("ana", "meshctl config unset alert_to")
 
 
-def test_a_server_that_has_the_relays_helo_name_sees_no_loop(community):
-    """SPEC 8.16. So it is where the relay stands in front of a server in a container."""
+def test_shared_helo_name_is_not_a_loop(community):
+    """SPEC 8.16. This happens when the relay runs in front of a containerized mail server."""
     community.configure("ana", "helo_name", community.external.host)
     wait_for_banner(community, community.external.host)
     community.mail.deliver(f"marta@{LUZ}")
@@ -81,7 +81,7 @@ def test_a_server_that_has_the_relays_helo_name_sees_no_loop(community):
     community.configure("ana", "helo_name", None)
 
 
-def test_a_bounce_has_no_other_name(community):
+def test_bounce_uses_only_ptr_name(community):
     name = provider_hostname(community["ana"].public)
     wait_for_banner(community, name)
     bounce = take_bounce(community)
@@ -90,7 +90,7 @@ def test_a_bounce_has_no_other_name(community):
     assert f"Reporting-MTA: dns; {name}" in str(bounce) and "in-addr" not in str(bounce)
 
 
-def test_without_any_name_a_bounce_has_the_address(community):
+def test_bounce_falls_back_to_address_literal(community):
     ana = community["ana"]
     ana.sh(f"systemctl stop meshd@{NET}; rm /var/lib/meshd/{NET}/helo-name")
     wait_for_banner(community, f"[{ana.public}]")

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Anybody can relay: `meshctl setup relay` and `undo`, in a community of three who are each other's relays.
+"""`meshctl setup relay` and `undo` on three kinds of host, which all relay for each other.
 
-member  on its machine                     its mailboxes
-paz     nothing else; she also publishes   at a provider
-ana     Debian's Postfix                   there, behind the relay
-rosa    a server in a container            there, behind the relay
+member  existing mail server       mailboxes
+paz     none; she also publishes   at a provider
+ana     Debian's Postfix           local, behind the relay
+rosa    in a container             local, behind the relay
 """
 
 import json
@@ -49,7 +49,7 @@ def printed_commands(output):
 
 
 def rollback_commands(output):
-    """Returns its commands, from the output of a setup that has stopped with port 25 closed."""
+    """Returns the rollback commands printed by a setup that stopped with port 25 closed."""
     assert output.startswith("Port 25 is closed"), output
     return printed_commands(output.partition("To roll back instead")[2])
 
@@ -82,7 +82,7 @@ def send_through(community, relay, recipient):
 
 @pytest.fixture(scope="module")
 def community(build):
-    """The servers as they are before anybody relays."""
+    """The servers before any relay is set up."""
     community = Community(build, vpn="bridge")
     for number, name in enumerate(MEMBERS, 11):
         options = () if name == "ana" else ("--mta other",)
@@ -125,7 +125,7 @@ def test_setup_never_removes_another_mta(community):
     assert not paz.sh("ls /etc/meshd/undo 2>/dev/null; ss -Hlnt 'sport = :25'")
 
 
-def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
+def test_bare_machine_becomes_relay_and_publisher(community):
     paz, provider = community["paz"], community["provider"]
     assert "meshctl setup relay" in run_expecting_failure(paz, "meshctl setup publisher --yes")
     assert "Done." in paz.sh(SETUP)
@@ -140,7 +140,7 @@ def test_a_machine_with_nothing_else_relays_and_then_publishes(community):
     community.run("paz", "meshctl domain add paz.example")
 
 
-def test_setup_stops_while_the_operators_postfix_has_the_port(community):
+def test_setup_stops_while_postfix_holds_port_25(community):
     ana = community["ana"]
     plan = run_expecting_failure(ana, "meshctl setup relay --dry-run")
     assert len(plan.splitlines()) <= 10 and "(Postfix)" in plan and "AUTH" in plan, plan
@@ -164,7 +164,7 @@ def test_setup_stops_while_the_operators_postfix_has_the_port(community):
     community.mail.deliver("marta@ana.example")
 
 
-def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
+def test_interactive_setup_waits_for_postfix_change(community):
     ana = community["ana"]
     ana.sh("meshctl domain remove ana.example")
     with ana.terminal("meshctl", "setup", "relay") as terminal:
@@ -191,10 +191,10 @@ def test_at_a_terminal_setup_asks_and_waits_for_the_change(community):
     ), output
     changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
     assert sorted(line.split()[0] for line in changed) == ["26", "best_mx_transport", "localhost:25"]
-    community.mail.deliver("marta@ana.example")  # by her old MX
+    community.mail.deliver("marta@ana.example")  # via her old MX
 
 
-def test_the_relay_stands_in_front_of_a_container(community):
+def test_relay_runs_in_front_of_container(community):
     rosa = community["rosa"]
     rosa.sh("meshctl domain add rosa.example")
     assert "meshctl config set certificate" in run_expecting_failure(rosa, SETUP)
@@ -219,7 +219,7 @@ def test_a_container_moves_from_a_high_port(community):
     community.mail.deliver("marta@rosa.example")
 
 
-def test_each_relays_for_all_three(community):
+def test_every_relay_serves_every_member(community):
     for name in MEMBERS:
         community.set_mx(f"{name}.example", f"10 {community.mx(name)}.")
         community.add_records(f"{name}.example", "", f'@ TXT "v=spf1 ip4:{community[name].public} -all"')
@@ -234,9 +234,9 @@ def test_each_relays_for_all_three(community):
     assert "mesh-canary" not in community["ana"].read("/var/log/mail.log")
 
 
-def test_the_operators_own_mail_reaches_friends_from_their_public_address(community):
+def test_local_mail_reaches_friends_from_public_address(community):
     ana, rosa = community["ana"], community["rosa"]
-    community.registrar.sh("systemctl restart unbound")  # forgets the old MX records
+    community.registrar.sh("systemctl restart unbound")  # flushes the cached MX records
     ana.run("sendmail", "-f", "marta@ana.example", "marta@rosa.example", input="Subject: cron\n\nx\n")
     for port in (25, 587):
         with ana.network(), smtplib.SMTP("127.0.0.1", port, "localhost") as client:
@@ -285,17 +285,17 @@ def wait_for_certificate_warning(machine, expected, days_ahead=0):
 
 
 @pytest.mark.remedy("certificate_unusable")
-def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
+def test_serves_renewed_certificate_only_for_operators_names(community):
     ana, pool_name = community["ana"], community.mx("ana")
     assert served_certificate(community, "ana", ana.host) == ana.read(CHAIN)
     pool_certificate = served_certificate(community, "ana", pool_name)
     assert pool_certificate != ana.read(CHAIN) and pool_name.endswith(POOL)
     make_certificate(ana)
     ana.sh("meshctl relay-config")  # as the timer does
-    wait_until("it is shown", lambda: served_certificate(community, "ana", ana.host) == ana.read(CHAIN))
+    wait_until("it is served", lambda: served_certificate(community, "ana", ana.host) == ana.read(CHAIN))
     assert served_certificate(community, "ana", pool_name) == pool_certificate
 
-    wait_for_certificate_warning(ana, "expiring", days_ahead=26)  # of 30
+    wait_for_certificate_warning(ana, "expiring", days_ahead=26)  # valid for 30 days
     wait_for_certificate_warning(ana, None, days_ahead=20)
 
     chain = ana.read(CHAIN)
@@ -304,15 +304,15 @@ def test_a_renewed_certificate_is_shown_for_the_operators_names_only(community):
         assert served_certificate(community, "ana", ana.host) == chain
         wait_for_certificate_warning(ana, "")
     ana.sh("meshctl config set certificate none; meshctl relay-config")
-    wait_until("ours is shown", lambda: served_certificate(community, "ana", ana.host) == pool_certificate)
+    wait_until("mx.pem is used", lambda: served_certificate(community, "ana", ana.host) == pool_certificate)
     ana.sh(f"meshctl config set certificate {KEY} {CHAIN}.new")
     wait_for_certificate_warning(ana, None)
     ana.sh(f"mv {CHAIN}.new {CHAIN}; meshctl config set certificate {KEY} {CHAIN}")
 
 
-def test_an_edited_or_lost_configuration_is_written_again(community):
+def test_regenerates_edited_or_deleted_config(community):
     paz = community["paz"]
-    paz.sh("meshctl relay-config")  # as the timer would have, after her claim of a domain
+    paz.sh("meshctl relay-config")  # as the timer would after `domain add`
     main_cf = paz.read(f"{RELAY_CONFIG}/main.cf")
     for damage in (f"postconf -c {RELAY_CONFIG} -e mynetworks=0.0.0.0/0", f"rm -r {RELAY_CONFIG}"):
         paz.sh(f"{damage}; meshctl relay-config")
@@ -320,14 +320,14 @@ def test_an_edited_or_lost_configuration_is_written_again(community):
     received(community["ana"], send_through(community, "paz", "pepe@ana.example"))
 
 
-def test_with_its_relay_dead_a_member_gets_mail_through_friends(community):
+def test_mail_arrives_via_friends_while_local_relay_is_down(community):
     ana = community["ana"]
     ana.sh(f"systemctl stop {RELAY}")
     community.mail.deliver(*["marta@ana.example"] * 3)
     ana.sh(f"systemctl start {RELAY}")
 
 
-def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
+def test_undo_keeps_queued_mail_and_prints_rollback(community):
     ana, rosa = community["ana"], community["rosa"]
     assert "meshctl leave" in run_expecting_failure(ana, "meshctl undo relay")
     rosa.sh("systemctl stop meshd-ingress@libre")
@@ -347,8 +347,8 @@ def test_undo_keeps_queued_mail_and_prints_the_way_back(community):
     assert "status=bounced" not in ana.read(RELAY_LOG) and not community.mail.bounces()
 
 
-def test_the_way_back_is_complete_after_a_restore(community):
-    """A backup has the setting `home`, but not the journal of setup's changes."""
+def test_rollback_is_complete_after_restore(community):
+    """A backup includes the `home` setting but not the setup journal."""
     ana = community["ana"]
     community.setup_relay("ana")
     ana.sh("rm /etc/meshd/undo/relay; meshctl setup relay --yes; meshctl leave")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl log` at a relay tells what has happened: a friend joins, has an outage, and the disk fills up."""
+"""`meshctl log` on a relay records a friend joining, an outage, and a full disk."""
 
 import pytest
 
@@ -45,8 +45,8 @@ def test_a_join_is_logged(community):
     wait_for_events(community, "luz", f"health ok domain={LUZ}")
 
 
-def test_the_json_of_each_query_has_its_documented_shape(community):
-    """It shares this community to save time. tests/cli/test_json.py has the commands that need no meshd."""
+def test_json_output_matches_schema(community):
+    """Reuses this community to save time. tests/cli/test_json.py covers commands that need no meshd."""
     community.mail.deliver(f"marta@{LUZ}")
     queries = (
         f"trace {LUZ}",
@@ -113,10 +113,10 @@ def test_the_log_can_be_searched(community):
     assert lines and all(SHOP in line for line in lines)
 
 
-def test_a_restored_member_is_itself_again(community):
+def test_restore_preserves_identity(community):
     luz, key_line = community["luz"], community.key_line("luz")
     luz.sh(f"meshctl backup /tmp/luz.tar; systemctl stop {UNITS}; rm -r /etc/meshd/{NET}")
-    luz.sh(f"rm /var/lib/meshd/{NET}/events.log")  # it has the event that is awaited below
+    luz.sh(f"rm /var/lib/meshd/{NET}/events.log")  # already contains the event awaited below
     luz.sh("meshctl restore /tmp/luz.tar")
     assert luz.sh("meshctl key").strip() == key_line
     wait_for_events(community, "luz", "peer up member=ana")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mail on the networks that people have: a changing address, IPv6 only, and a VPN of single addresses."""
+"""Mail on real-world networks: dynamic addresses, IPv6 only, and a VPN with /32 addresses."""
 
 import pytest
 
@@ -37,7 +37,7 @@ def luz_gets_mail(community, *relays):
 @pytest.mark.sandbox(seconds=300)
 @pytest.mark.ordered
 class TestAddresses:
-    """ana has both families. luz, the home, has only IPv6. rosa relays from behind NAT, and has both too."""
+    """ana is dual-stack. luz, the home, is IPv6-only. rosa is a dual-stack relay behind NAT."""
 
     @pytest.fixture(scope="class")
     def community(self, build):
@@ -48,7 +48,7 @@ class TestAddresses:
         community.records = ana_relays_and_publishes(community)
         return community
 
-    def test_a_server_without_ipv4_is_a_home(self, community):
+    def test_ipv6_only_home_receives_mail(self, community):
         luz = community.add_machine("luz", 21, "none")
         luz.sh("ip -4 address flush dev wan")
         add_address(luz, "wan", "2001:db8::21")
@@ -56,18 +56,18 @@ class TestAddresses:
         luz.sh(
             "nft add table inet own; nft 'add chain inet own input { type filter hook input priority 0; }'"
         )
-        luz.sh("nft add rule inet own input iifname wan udp dport 655 ct state new drop")  # luz has to dial
+        luz.sh("nft add rule inet own input iifname wan udp dport 655 ct state new drop")  # luz must initiate
         community.init("luz", "--vpn wireguard")
         luz_gets_mail(community, "ana")
         wait_until("luz logs the sender's IPv4 address", lambda: EXTERNAL in luz.read("/var/log/mail.log"))
         assert "AAAA 2001:db8::11" in community.records
 
-    def test_it_is_told_that_it_cannot_relay(self, community):
+    def test_ipv6_only_host_cannot_relay(self, community):
         assert "only IPv6" in community["luz"].sh("meshctl setup relay --yes", check=False)
 
     @pytest.mark.remedy("public_address_unknown")
-    def test_auto_does_not_guess(self, community):
-        """rosa's only link is over IPv6, so nobody sees her IPv4 address."""
+    def test_auto_address_is_not_guessed(self, community):
+        """rosa's only link uses IPv6, so no peer sees her IPv4 address."""
         rosa = community.add_machine("rosa", 12, "none")
         rosa.router = Router(rosa)
         rosa.router.forward(25, 655)
@@ -79,26 +79,26 @@ class TestAddresses:
         community.run("rosa", f"meshctl config set public_address {ROSA_HOST}")
 
     @pytest.mark.remedy("public_host_unresolved")
-    def test_a_host_name_is_followed(self, community):
+    def test_public_address_tracks_host_name(self, community):
         rosa = community["rosa"]
         assert ROSA_HOST in community.wait_for_finding("rosa", "public_host_unresolved")["remedy"]
         community.set_zone(DYNAMIC_ZONE, f"rosa A {rosa.public}\nrosa AAAA 2001:db8::12")
         community.befriend("rosa", "ana")
-        # Until then she has only her IPv6 address, with which setup refuses.
+        # Setup fails while only her IPv6 address is known.
         wait_until("rosa has looked it up", lambda: community.status("rosa").get("public_address"), SECONDS)
         community.setup_relay("rosa")
         community.wait_for_relays("luz", ["ana", "rosa"])
 
-    def test_a_server_behind_nat_recognises_its_old_mx(self, community):
-        """The router does not loop a connection to its own address back inside. rosa gets a mail server."""
+    def test_server_behind_nat_recognizes_its_old_mx(self, community):
+        """rosa adds a mail server. Her router does not support hairpin NAT."""
         community["rosa"].sh("postconf -F smtp/inet/service=26")
         community.host_domains("rosa", "rosa.example")
         community.set_mx("rosa.example", "10 mail", f"50 {community.mx('rosa')}.")
         community.run("rosa", "meshctl setup home localhost 26 --yes; meshctl domain add rosa.example")
         community.wait_until_mail_arrives("rosa")
 
-    def test_the_home_without_ipv4_knows_from_mail_that_the_only_publisher_is_reached(self, community):
-        """Nobody else probes ana's IPv4 address."""
+    def test_ipv6_only_home_verifies_publisher_from_inbound_mail(self, community):
+        """No other member probes ana's IPv4 address."""
 
         def is_verified_by_mail():
             assert all(map(is_tolerated, community.findings("luz")))
@@ -108,8 +108,8 @@ class TestAddresses:
         wait_until("luz's status counts the mail through ana", is_verified_by_mail, SECONDS, interval=1)
         community.mail.deliver(f"marta@{LUZ}")
 
-    def test_a_lost_address_leaves_dns(self, community):
-        """Whoever has it now refuses everybody, and so shows no name. One relay of two is no majority."""
+    def test_withdraws_reassigned_address(self, community):
+        """The new owner rejects every sender without identifying itself. Only one of two relays fails."""
         rosa, lost = community["rosa"], community["rosa"].public
         heir = Machine("heir", "mail.heir.example")
         heir.sh("postconf -e smtpd_delay_reject=no smtpd_sender_restrictions=reject; systemctl start postfix")
@@ -125,7 +125,7 @@ class TestAddresses:
         community["ana"].sh(f"systemctl stop {RELAY}")
         community.mail.deliver(f"pepe@{LUZ}")
 
-    def test_auto_follows_an_address_of_the_machine(self, community):
+    def test_auto_address_tracks_interface(self, community):
         luz = community["luz"]
         community.run("luz", "meshctl config set public_address auto")
         luz.sh("ip address del 2001:db8::21/64 dev wan")
@@ -139,7 +139,7 @@ class TestAddresses:
 @pytest.mark.sandbox(seconds=90)
 @pytest.mark.ordered
 class TestSingleAddresses:
-    """The operators' own WireGuard is laid out as Tailscale's: /32 addresses, and routes in table 52."""
+    """An unmanaged WireGuard VPN laid out like Tailscale: /32 addresses and routes in table 52."""
 
     ADDRESSES = {"ana": "100.101.7.11", "luz": "100.88.200.21"}
 

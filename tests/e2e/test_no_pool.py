@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two members back each other up without a pool, with addresses set by hand (SPEC 9.10). Then they get one.
+"""Two members relay for each other with manual DNS records (SPEC 9.10), then move to a pool.
 
-Each has a relay in front of a Postfix. The tests set only the records that `meshctl status` prints.
+Each runs a relay in front of Postfix. The tests publish only the records that `meshctl status` prints.
 """
 
 import re
@@ -21,7 +21,7 @@ LUZ = "luz.example"
 
 @pytest.fixture(scope="module")
 def community(build):
-    """luz joins by ana's key line."""
+    """luz joins using ana's key line."""
     community = Community(build, vpn="bridge")
     invitation = ""
     for number, name in enumerate(NAMES, 11):
@@ -50,7 +50,7 @@ def records_in(text):
 
 
 def set_records(community, name, *records, has_old_mx=False):
-    """Replaces all records of the member's domain, but for those of its own server."""
+    """Replaces all records in the member's domain except those for its mail server."""
     old = [f"mail A {community[name].public}", *(["@ MX 10 mail"] if has_old_mx else [])]
     community.set_zone(f"{name}.example", "\n".join([*old, *records]))
 
@@ -97,7 +97,7 @@ def test_status_prints_the_records_and_then_mail_arrives(community):
     schema.check("status", community["luz"].sh("meshctl --json status"))
 
 
-def test_the_name_gets_the_mx_key(community):
+def test_static_host_name_is_served_with_mx_key(community):
     def key_of(certificate):
         return community["ana"].sh(f"{certificate} | openssl x509 -noout -pubkey")
 
@@ -107,7 +107,7 @@ def test_the_name_gets_the_mx_key(community):
     )
 
 
-def test_an_alias_of_the_name_is_reported(community):
+def test_reports_cname_to_static_host(community):
     host = static_host(community, "luz")
     set_records(
         community,
@@ -121,7 +121,7 @@ def test_an_alias_of_the_name_is_reported(community):
 
 
 @pytest.mark.remedy("mx_addresses_wrong")
-def test_a_stale_address_is_red_and_a_missing_one_is_a_warning(community):
+def test_stale_address_fails_and_missing_address_warns(community):
     host = static_host(community, "luz")
     mx, ana = f"@ MX 50 {host}.", f"{host}. A {community['ana'].public}"
     set_records(community, "luz", mx, ana, f"{host}. A {EXTERNAL}", has_old_mx=True)
@@ -134,15 +134,15 @@ def test_a_stale_address_is_red_and_a_missing_one_is_a_warning(community):
     check_until_green(community, "luz")
 
 
-def test_live_mail_passes_the_friend(community):
+def test_live_mail_passes_through_friend(community):
     community.external.sh(f"postconf -e 'relayhost=[{community['ana'].public}]'; postfix reload 2>/dev/null")
     community.mail.deliver(f"marta@{LUZ}")
     community.external.sh("postconf -X relayhost; postfix reload 2>/dev/null")
     wait_until("luz counts it for ana", lambda: "ana" in community.delivering_relays("luz"), SECONDS)
 
 
-def test_an_outage_is_bridged_also_for_the_friends_own_server(community):
-    """ana's Postfix finds its own address behind luz's MX, and keeps the message instead of bouncing."""
+def test_mail_from_friends_server_survives_outage(community):
+    """luz's MX resolves to ana's own address. ana's Postfix must queue the message, not bounce it."""
     luz = community["luz"]
     community.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     luz.sh(f"systemctl stop postfix meshd-relay@{NET}")
@@ -159,11 +159,13 @@ def test_an_outage_is_bridged_also_for_the_friends_own_server(community):
     community.mail.wait(sent)
     community["ana"].sh("postqueue -f")
     wait_until(
-        "ana's arrives", lambda: any("from ana" in each.text for each in mailbox_messages(luz)), SECONDS
+        "ana's message arrives",
+        lambda: any("from ana" in each.text for each in mailbox_messages(luz)),
+        SECONDS,
     )
 
 
-def test_a_relay_does_not_leave_while_its_address_is_set(community):
+def test_relay_cannot_leave_while_in_static_mx(community):
     assert f"{static_host(community, 'luz')} (MX for {LUZ}) still points" in community.run(
         "ana", "meshctl leave"
     )
@@ -194,12 +196,12 @@ def test_the_move_to_a_pool_loses_no_mail(community):
     assert "static_mx" not in community.status("luz")["domains"][0]
 
 
-def test_the_page_is_set_up_without_the_name_of_the_net(community):
+def test_setup_web_needs_no_network_name(community):
     community.run("luz", "meshctl setup web")
     community.wait_for_output("luz", "curl -fsS http://127.0.0.1:10656/", LUZ)
     community.run("luz", "meshctl undo web")
     assert LUZ not in community["luz"].sh("curl -fsS http://127.0.0.1:10656/", check=False)
 
 
-def test_now_the_relay_can_leave(community):
+def test_relay_can_leave_after_move_to_pool(community):
     assert "Remaining steps" in community.run("ana", "meshctl leave")

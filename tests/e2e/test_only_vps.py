@@ -63,7 +63,7 @@ def test_status_shows_the_age_of_the_last_outside_message(community, clock):
     community.wait_for_status("luz", "checked 2d ago")
 
 
-def test_an_alert_is_sent_when_that_evidence_expires(community, clock):
+def test_alerts_when_last_outside_message_is_too_old(community, clock):
     def alerts():
         return with_subject(community.mail.inbox(), r"\[ALERT [^]]*relay_unreached")
 

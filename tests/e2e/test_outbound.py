@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A home without a pool, whose port 25 is blocked, sends through its exits (SPEC 9.11).
+"""A home with no pool and a blocked port 25 sends mail through its exits (SPEC 9.11).
 
-Its mail server is Postfix, then Exim, OpenSMTPD, and a Postfix in a container. Each gets exactly the lines
-that `meshctl setup outbound` prints. The receiver insists on PTR, HELO name and SPF. Signatures are verified.
+Covers Postfix, Exim, OpenSMTPD and containerized Postfix, each configured exactly as `meshctl setup outbound`
+instructs. The receiver requires a valid PTR, HELO name and SPF. DKIM signatures are verified.
 """
 
 import re
@@ -77,14 +77,14 @@ def message(subject):
 
 
 def signed_message(luz, subject):
-    """For a server that would leave signing to a filter."""
+    """Signs a message on behalf of a server that would use a DKIM filter."""
     text = message(subject)
     signature = dkim.sign(text.encode(), b"mail", LUZ.encode(), luz.read(DKIM_KEY).encode(), linesep=b"\n")
     return signature.decode() + text
 
 
 def wait_for_message(community, subject):
-    """Checks that it arrives once, passes SPF and DKIM, and has no address of the home."""
+    """Checks that the message arrives once, passes SPF and DKIM, and does not leak the home's addresses."""
     luz = community["luz"]
 
     def received():
@@ -116,14 +116,14 @@ def check_until_gone(community, code):
     wait_until(f"{code} is gone", lambda: code not in findings(community), SECONDS, interval=2)
 
 
-def test_without_an_offer_it_says_what_to_ask_for(community, luz):
+def test_setup_without_exit_prints_command_for_friend(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
     assert "must be one of: Postfix" in output
     output = community.run("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
     assert "InternalHosts" in output and "without checking DANE" in output
 
 
-def test_spf_comes_before_any_change(community, luz):
+def test_setup_changes_nothing_until_spf_is_published(community, luz):
     before = luz.read(CONF)
     output = luz.sh(f"{SETUP}; echo status $?")
     assert outbound_setup.spf_records(output) == [
@@ -133,7 +133,7 @@ def test_spf_comes_before_any_change(community, luz):
     assert luz.read(CONF) == before and not luz.sh(f"ls {PASSWORD} 2>/dev/null", check=False)
 
 
-def test_at_a_terminal_one_command_is_enough_and_postfix_sends(community, luz):
+def test_postfix_sends_after_interactive_setup(community, luz):
     before = luz.sh("cat /etc/postfix/*.cf")
     with luz.terminal("meshctl", "setup", "outbound") as terminal:
         assert '"exit vps" in' in terminal.read_until("Make these changes?")
@@ -157,11 +157,11 @@ def test_the_screens_show_outbound_mail(community, luz):
     screen = luz.sh("meshctl why")
     assert "Last 7 days: 1 message, 0 bounced" in screen and "HELO name are correct" in screen
     assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
-    community.wait_for_details("luz", "You have used 1 of 200 recipients")  # and the probes none
+    community.wait_for_details("luz", "You have used 1 of 200 recipients")  # probes do not count
     assert luz.sh("meshctl setup outbound --dry-run") == "No changes are needed.\n"
 
 
-def test_mail_that_is_stuck_at_the_exit_is_seen(community, luz):
+def test_reports_mail_stuck_on_exit(community, luz):
     community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
     send_by_postfix(community, luz, "stuck")
     wait_until("the exit has tried", lambda: "delay_reason" in community.queue("vps"), SECONDS, interval=1)
@@ -211,7 +211,7 @@ def test_a_suite_resets_relayhost(community, luz):
 
 
 @pytest.mark.remedy("outbound_stuck")
-def test_a_wrong_password_keeps_the_mail(community, luz):
+def test_wrong_password_leaves_mail_queued(community, luz):
     luz.sh("sed -i s/mesh:/mesh:x/ /etc/postfix/smarthost; systemctl reload postfix")
     send_by_postfix(community, luz, "wrong password")
     remedy = check_for(community, "outbound_stuck")["remedy"]
@@ -255,7 +255,7 @@ def test_postfix_replaces_an_earlier_smarthost_and_undo_restores_it(community, l
 
 
 @pytest.mark.remedy("exit_fails")
-def test_an_exit_that_has_ended(community, luz):
+def test_exit_no_longer_offered(community, luz):
     community.run("vps", "meshctl undo exit")
     remedy = check_for(community, "exit_fails/no_offer")["remedy"]
     assert community.status("luz")["outbound"]["state"] == "broken"
@@ -291,21 +291,21 @@ def test_a_helo_name_in_our_domain_gets_an_spf_record(community, luz):
 
 
 @pytest.mark.remedy("spf_lacks_exit")
-def test_an_spf_record_that_has_lost_the_exit(community):
+def test_exit_missing_from_spf(community):
     outbound_setup.publish_spf(community, f'{LUZ}. TXT "v=spf1 mx -all"')
     outbound_setup.publish_spf(community, check_for(community, "spf_lacks_exit")["remedy"])
     check_until_gone(community, "spf_lacks_exit")
 
 
 @pytest.mark.remedy("outbound_incomplete")
-def test_a_name_that_is_no_friend(community, luz):
+def test_configured_exit_is_not_a_friend(community, luz):
     community.run("luz", "meshctl config add exit nobody")
     community.run("luz", fix_commands(check_for(community, "outbound_incomplete/no_friend")["remedy"])[0])
     check_until_gone(community, "outbound_incomplete")
 
 
 @pytest.mark.remedy("smarthost_down")
-def test_another_program_has_the_port(community, luz):
+def test_smarthost_port_in_use(community, luz):
     luz.sh(f"systemctl stop {INGRESS}")
     other = luz.start(sys.executable, "-m", "http.server", "925")
     wait_until("it listens", lambda: luz.sh("ss -Hlnt 'sport = :925'"))
@@ -337,7 +337,7 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
         luz.sh(f"echo 'REMOTE_SMTP_SMARTHOST_TLS_VERIFY_HOSTS = *' >>/etc/exim4/{macros}")
         luz.sh("echo '*:me:secret' >>/etc/exim4/passwd.client")
     outbound_setup.set_up(community, "luz")
-    outbound_setup.set_up(community, "luz")  # the lines do no harm the second time
+    outbound_setup.set_up(community, "luz")  # the commands are idempotent
     send_by_exim(community, f"by Exim, {is_split}")
     check_until_gone(community, "outbound_stuck")
     outbound_setup.run_printed_commands(luz, undo_instructions(luz))
@@ -362,7 +362,7 @@ def test_opensmtpd_sends(community, luz):
 
 @pytest.fixture(scope="module")
 def container(community):
-    """Behind ufw, which keeps it from the host's ports."""
+    """A container that ufw blocks from reaching the host's ports."""
     luz = community["luz"]
     luz.sh("mkdir /etc/postfix")
     container = homes.postfix_in_a_container(luz, LUZ)
@@ -416,14 +416,14 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     *firewall, (_, settings), _, _ = outbound_setup.printed_blocks(
         output.partition("Your exits are ready")[2]
     )
-    assert bool(firewall) == (suite == "docker-mailserver"), "the first rule serves the others too"
+    assert bool(firewall) == (suite == "docker-mailserver"), "one firewall rule should cover all suites"
     for _, commands in firewall:
         luz.run("sh", "-ec", "\n".join(commands))
     variables = dict(line.split("=", 1) for line in settings)
     values = {role: variables[name] for role, name in names.items()}
     container.sh("cp /tmp/main.cf /etc/postfix")
     container.run("postconf", "-e", *(each.format(**values) for each in parameters))
-    if suite == "mailcow":  # it appends extra.cf. An empty table stands in for its database
+    if suite == "mailcow":  # mailcow appends extra.cf; an empty table replaces its database
         extra = re.sub(r"proxy:mysql:\S+", "texthash:/dev/null", "\n".join(settings))
         container.write("/etc/postfix/main.cf", f"{container.read('/etc/postfix/main.cf')}{extra}\n")
     container.sh("systemctl restart postfix")

@@ -171,7 +171,7 @@ class Round:
         )
 
     def _settle(self):
-        """Waits until all mail is delivered or deferred. One look could miss a message between two queues."""
+        """Waits until all mail is delivered or deferred. Rechecks to catch mail moving between queues."""
         wait_until("no mail is moving", lambda: not any(self._is_busy() for _ in range(3)), SECONDS, 1)
 
     def _copies(self, name):

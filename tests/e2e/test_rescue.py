@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`meshctl rescue` with real relays, tinc and WireGuard (SPEC 9.12).
 
-luz is a home that relays too, and ana is her friend's relay. The laptop is behind NAT, and its firewall lets
-nothing in. tests/ingress/test_rescue.py has the replies and the bad input.
+luz is both a home and a relay, and ana relays for her. The laptop is behind NAT and blocks all inbound
+connections. tests/ingress/test_rescue.py covers SMTP replies and invalid input.
 """
 
 import base64
@@ -48,7 +48,7 @@ def processes_of(machine):
 
 
 def send_via_relay(community, relay, *recipients, body="Hello!\n"):
-    """Brings a message for each recipient to this relay, whichever the MX would choose."""
+    """Sends one message per recipient directly to this relay, ignoring MX records."""
     numbers, address = [], community[relay].public
     with community.external.network(), smtplib.SMTP(address, 25, "mail.outside.example") as smtp:
         for recipient in recipients:
@@ -65,7 +65,7 @@ def assert_all_arrive_once(community):
 
 
 class Scenario:
-    """The steps for either kind of VPN. A subclass names it, and its unit."""
+    """The steps for either VPN. Subclasses set `kind` and `unit`."""
 
     @pytest.fixture(scope="class")
     def community(self, build):
@@ -106,7 +106,7 @@ class Scenario:
         wait_until("its processes have ended", lambda: not processes_of(laptop))
         assert laptop.sh(TRACES) == laptop.traces and laptop.sh("ls -A /dev/shm") == ""
 
-    def test_the_home_copies_while_only_its_mail_server_is_down(self, community):
+    def test_rescue_on_home_while_mail_server_is_down(self, community):
         luz = community["luz"]
         luz.sh("systemctl stop postfix")
         numbers = send_via_relay(community, "ana", MARTA, PEPE) + send_via_relay(community, "luz", MARTA)
@@ -118,14 +118,14 @@ class Scenario:
         assert not re.search("ingress_port|greylist", luz.sh("meshctl doctor; meshctl status"))
         assert numbers_in(copies(luz)) == numbers
 
-    def test_the_ingress_is_back_after_a_kill_and_the_originals_follow(self, community):
+    def test_killed_rescue_restores_ingress_and_originals_arrive(self, community):
         community["luz"].sh("systemctl start postfix")
         community.rescue.process.kill()
         community.wait_for_status("luz", "ana")
         assert "greylist" not in community["luz"].sh("meshctl status")
         assert_all_arrive_once(community)
 
-    def test_a_laptop_copies_old_and_new_mail_of_a_dead_home(self, community, laptop):
+    def test_rescue_on_laptop_copies_old_and_new_mail(self, community, laptop):
         luz = community["luz"]
         luz.sh(f"ip link set wan down; systemctl stop {RELAY} {UNITS} {self.unit}")
         old = send_via_relay(community, "ana", MARTA, PEPE, MARTA)
@@ -144,7 +144,7 @@ class Scenario:
         self.assert_nothing_is_left(laptop)
 
     def test_a_second_run_transfers_nothing_twice(self, community, laptop):
-        """It reads the backup from a pipe, and has the rights of a container: it can make no namespace."""
+        """Reads the backup from stdin, with container-like privileges that do not allow new namespaces."""
 
         def received_bytes():
             return int(laptop.sh("ip -json -stats link show lan | jq '.[0].stats64.rx.bytes'"))
@@ -159,13 +159,14 @@ class Scenario:
         assert "meshd_rescue" in laptop.sh("nft list tables")
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
         wait_until(
-            "ana has offered all", lambda: community.queue("ana").count("in reply to RCPT") >= len(had)
+            "ana has retried every message",
+            lambda: community.queue("ana").count("in reply to RCPT") >= len(had),
         )
         assert numbers_in(copies(laptop)) == had + number and received_bytes() - before < len(LARGE_BODY)
         rescue.process.kill()
         self.assert_nothing_is_left(laptop)
 
-    def test_it_ends_when_the_home_returns_in_the_middle_of_a_message(self, community, laptop):
+    def test_rescue_exits_when_home_returns_mid_message(self, community, laptop):
         """SPEC 9.12"""
         rescue = Rescue(laptop, "meshctl rescue luz.tar Maildir")
         rescue.wait_for_copies(send_via_relay(community, "ana", MARTA))
@@ -190,7 +191,7 @@ class Scenario:
 class TestTinc(Scenario):
     kind, unit = "tinc", f"tinc@{NET}"
 
-    def test_a_home_that_has_lost_a_domain_learns_of_its_queued_mail(self, community):
+    def test_reports_queued_mail_for_removed_domain(self, community):
         community.run("luz", "meshctl service stop ingress")
         numbers = send_via_relay(community, "ana", f"marta@{NEWER}")
         community.run("luz", f"meshctl domain remove {NEWER}; meshctl service restart ingress")

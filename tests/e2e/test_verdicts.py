@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A sender hears the same verdict through a relay as directly, at homes that are not changed (SPEC 8, 9).
+"""An unmodified mail server gives the same verdict through a relay as directly (SPEC 8, 9).
 
-Each kind of message goes to each home on three paths: directly, through ana's relay while the home is up,
-and through her queue while it is away. Of queued mail, the home quarantines what it would have refused.
+Each kind of message reaches each home by three paths: directly, live through ana's relay, and from her queue
+after an outage. Queued mail that the server rejects is quarantined.
 
-Replies are compared with their text, but not by the command that they answer: a relay asks the home only
-at RCPT. A 250 has the relay's own text. The other exceptions have a section below.
+Reply texts are compared, but not the SMTP stage, because a relay first contacts the home at RCPT. A 250 reply
+uses the relay's text. Other exceptions have their own section below.
 """
 
 import base64
@@ -35,7 +35,7 @@ HOMES = {  # name: (server, the setting `mta`)
     "chasquid": (homes.chasquid, "other"),
     "sendmail": (homes.sendmail, "other"),
 }
-RECIPIENT = rf"(?:marta|juan)@(?:{'|'.join(HOMES)})\.example"  # of the test's messages; not of notices
+RECIPIENT = rf"(?:marta|juan)@(?:{'|'.join(HOMES)})\.example"  # matches test messages but not notices
 INBOX, JUNK, REFUSED, MISSING = "inbox", "junk", "refused", "missing"
 # The verdicts on direct mail. They show that each home's filters work.
 EXPECTED = {
@@ -61,7 +61,7 @@ SERVER_CONFIGURATION = (
 
 @dataclasses.dataclass(frozen=True)
 class Kind:
-    """Where a message comes from, and for whom. The From header has `author_domain`, or else `domain`."""
+    """A message's origin and recipient. The From header uses `author_domain`, defaulting to `domain`."""
 
     address: str
     helo: str
@@ -141,7 +141,7 @@ def compose(tag, author, recipient):
 
 
 def attempt(community, name, path, label, kind):
-    """Makes one attempt to send a message to a home. Returns the deciding reply, in a form to compare."""
+    """Makes one delivery attempt. Returns the decisive reply, normalized for comparison."""
     tag, recipient = f"{label}.{path}", f"{kind.user}@{name}.example"
     text = compose(tag, f"{tag}@{kind.author_domain or kind.domain}", recipient)
     server = community[name if path == "direct" else "ana"]
@@ -156,7 +156,7 @@ def attempt(community, name, path, label, kind):
 
 
 def send_with_retries(*arguments):
-    """Repeats attempt() after each 4xx, as an MTA does. Returns the different replies, in their order."""
+    """Retries attempt() after each 4xx, like an MTA. Returns the distinct replies in order."""
     replies = []
 
     def is_final():
@@ -179,7 +179,7 @@ def same_reply(community, name, label, kind):
 
 
 def at_each_home(function):
-    """Returns {name: function(name)}. The calls run side by side, since some homes make a client wait."""
+    """Returns {name: function(name)}. The calls run in parallel, since some homes delay clients."""
     with concurrent.futures.ThreadPoolExecutor(len(HOMES)) as threads:
         return dict(zip(HOMES, threads.map(function, HOMES)))
 
@@ -191,7 +191,7 @@ def configuration_of(server):
 
 @pytest.fixture(scope="module")
 def community(build):
-    """Each home has the machine of its server as .server, and that server's files before as .before."""
+    """On each home, .server is the mail server's machine and .before is its original configuration."""
     community = Community(build, vpn="bridge")
     scenario.ana_founds_the_community(community)
     register_senders(community)
@@ -246,7 +246,7 @@ def assert_expected_verdicts(community, name, path, refused):
         }
 
     with contextlib.suppress(AssertionError):  # the assertion below names what is missing
-        wait_until("all that was accepted is delivered", lambda: MISSING not in find().values(), 60)
+        wait_until("all accepted mail is delivered", lambda: MISSING not in find().values(), 60)
     assert find() == expected
     assert set(refused) == {label for label in expected if expected[label] == REFUSED}
 
@@ -262,7 +262,7 @@ def replies(community):
 
 @contextlib.contextmanager
 def postfix_rules(server, *parameters):
-    """Gives a home's Postfix these parameters for a while."""
+    """Applies these Postfix parameters for the duration of the block."""
     original = server.read("/etc/postfix/main.cf")
     server.run("postconf", "-e", *parameters)
     server.sh("systemctl restart postfix")
@@ -283,7 +283,7 @@ def test_the_sender_gets_the_same_replies(replies, name):
 
 @pytest.mark.parametrize("path", ["direct", "relayed"])
 @pytest.mark.parametrize("name", HOMES)
-def test_what_is_accepted_lands_in_the_same_place(community, replies, name, path):
+def test_accepted_mail_lands_in_same_folder(community, replies, name, path):
     refused = [label for label, sequence in replies[path][name].items() if sequence[-1] != "250"]
     assert_expected_verdicts(community, name, path, refused)
 
@@ -295,7 +295,7 @@ def test_the_home_sees_the_original_client(community, replies, name):
     assert LEGITIMATE.helo in received and LEGITIMATE.address in received
 
 
-def test_greylisting_stops_who_does_not_retry(community, replies):
+def test_greylisting_stops_clients_that_do_not_retry(community, replies):
     first, final = replies["relayed"]["classic"]["spf-only"]
     assert "Greylisted" in first and final == "250"
     assert same_reply(community, "classic", "bot", LEGITIMATE).startswith("450")
@@ -303,7 +303,7 @@ def test_greylisting_stops_who_does_not_retry(community, replies):
 
 
 @pytest.mark.parametrize("label", ["forged-no-dmarc", "listed", "spf-only", "dkim-signed"])
-def test_rspamd_gives_the_direct_score(community, replies, label):
+def test_rspamd_score_matches_direct_delivery(community, replies, label):
     def scores(path):
         """Returns the total, and the symbols that count."""
         text = wait_until("it is delivered", lambda: delivered(community, "rspamd").get(f"{label}.{path}"))
@@ -321,7 +321,7 @@ def test_chasquid_sees_whether_an_earlier_correspondent_uses_tls(community, repl
     assert reply.startswith("550") and "Security level" in reply
 
 
-def test_junk_that_the_home_defers_fills_no_queue(community):
+def test_deferred_junk_is_not_queued(community):
     unresolvable = dataclasses.replace(LEGITIMATE, domain="nowhere.example")
     connection = {"to": community["ana"].public, "machine": community.external}
     with postfix_rules(community["dnat"].server, "smtpd_sender_restrictions = reject_unknown_sender_domain"):
@@ -334,7 +334,7 @@ def test_junk_that_the_home_defers_fills_no_queue(community):
     assert "marta@" not in community.queue("ana")
 
 
-def test_a_list_takes_mail_from_its_members_only(community):
+def test_list_accepts_mail_only_from_members(community):
     rules = (
         "smtpd_restriction_classes = members_only",
         "members_only = check_sender_access inline:{bank.example=OK}, reject",
@@ -349,8 +349,8 @@ def test_a_list_takes_mail_from_its_members_only(community):
 # --- the exceptions ---
 
 
-def test_no_refusal_is_final_while_the_server_refuses_postmaster_too(community):
-    """A list of HELO names refuses each probe of the ingress. That stops no mail which the server wants."""
+def test_defers_rejections_while_server_also_rejects_postmaster(community):
+    """A HELO allowlist rejects every ingress probe. Mail that the server accepts must still arrive."""
     known = f"check_helo_access inline:{{{LEGITIMATE.helo}=OK}}"
     rules = f"smtpd_helo_restrictions = {known}, reject", "reject_code = 550"
     nameless = dataclasses.replace(LEGITIMATE, helo="nowhere.example")
@@ -361,7 +361,7 @@ def test_no_refusal_is_final_while_the_server_refuses_postmaster_too(community):
     assert not queued_mail(community)
 
 
-def test_a_banned_client_gets_451_instead_of_no_connection_and_nobody_else_is_banned(community, replies):
+def test_ban_defers_only_the_banned_client(community, replies):
     home = community["rspamd"]
     guesser = Kind(GUESSER, "mail.forger.example", "forger.example")
     for number in range(homes.FAILURES_BEFORE_BAN):
@@ -379,7 +379,7 @@ def test_a_banned_client_gets_451_instead_of_no_connection_and_nobody_else_is_ba
     assert not queued_mail(community)
 
 
-def test_a_recipient_of_another_member_needs_another_transaction(community):
+def test_recipients_at_different_homes_need_separate_transactions(community):
     commands = (
         "EHLO x.example",
         "MAIL FROM:<>",
@@ -390,12 +390,12 @@ def test_a_recipient_of_another_member_needs_another_transaction(community):
     assert first.startswith("250") and second.startswith("452")
 
 
-# --- while the home is away, and afterwards ---
+# --- during and after an outage ---
 
 
 @pytest.fixture(scope="module")
 def queued_replies(community, replies):
-    """{home: {kind: reply}}, while no ingress runs. Then the homes are back, and ana's queue is empty."""
+    """{home: {kind: reply}} with every ingress stopped. Restarts them and drains ana's queue afterward."""
 
     def is_flushed():
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")  # else greylisting would cost minutes
@@ -411,7 +411,7 @@ def queued_replies(community, replies):
 
 @pytest.mark.parametrize("name", HOMES)
 def test_queued_mail_is_delivered_or_quarantined(community, queued_replies, name):
-    """A home with a driver has given ana a list of its recipients. She defers all others."""
+    """Homes with an MTA driver send ana a recipient list, and she defers unlisted recipients."""
     deferred = [] if HOMES[name][1] == "other" else ["unknown-user"]
     codes = {label: reply[:3] for label, reply in queued_replies[name].items()}
     assert codes == {label: "450" if label in deferred else "250" for label in KINDS}
@@ -419,7 +419,7 @@ def test_queued_mail_is_delivered_or_quarantined(community, queued_replies, name
     assert_expected_verdicts(community, name, "queued", quarantined + deferred)
 
 
-def test_nobody_gets_a_bounce(community, queued_replies):
+def test_no_bounces_are_sent(community, queued_replies):
     assert not re.findall(rf"to=<{RECIPIENT}>.*status=bounced.*", community["ana"].read(RELAY_LOG))
     assert not [text for text in community.mail.inbox() if re.search(RECIPIENT, text)]
 

@@ -57,7 +57,7 @@ def key_with_prefix_of(key):
 
 
 def wait_for_card(community, name, key):
-    """A member is listed as soon as a friend's card names it, before its own card brings its name."""
+    """Being listed is not enough: a member's name is unknown until its own card arrives."""
     wait_until(
         f"{name} has the card of {key}",
         lambda: any(each["key"] == key and each["has_card"] for each in community.query(name, "members")),
@@ -70,7 +70,7 @@ def wait_until_connected(community, one, other):
 
 
 class Scenario:
-    """The steps for either kind. A subclass names its unit, its files, and its key generator."""
+    """The steps for either VPN. Subclasses set the unit, paths and key generator."""
 
     @pytest.fixture(scope="class")
     def community(self, build):
@@ -89,7 +89,7 @@ class Scenario:
         wait_until_linked(community, "luz", "ana", "rosa")
         wait_until_linked(community, "rosa", "another")
 
-    def test_a_friends_friend_is_a_member_but_has_no_path(self, community):
+    def test_friend_of_friend_is_member_but_unreachable(self, community):
         wait_for_card(community, "ana", key_of(community["rosa"]))
         assert not reaches(community["rosa"], community["ana"])
         assert not can_connect(community["rosa"], vpn_address(community["ana"]), 10655)
@@ -106,7 +106,7 @@ class Scenario:
 
     @pytest.mark.parametrize("victim", ["ana", "luz"])
     @pytest.mark.parametrize("forgery", ["key prefix", "whole key", "address"])
-    def test_a_key_line_replaces_no_other_friends_key(self, community, victim, forgery):
+    def test_key_line_cannot_replace_another_friends_key(self, community, victim, forgery):
         luz = community["luz"]
         before = luz.sh(f"cat {self.directory}/{self.peers}/* /etc/meshd/{NET}/friends")
         line, genuine = community.key_line("another").split(), community.key_line(victim).split()
@@ -120,7 +120,7 @@ class Scenario:
         assert "is now your friend" not in luz.sh(f"meshctl friend add '{' '.join(line)}'", check=False)
         assert luz.sh(f"cat {self.directory}/{self.peers}/* /etc/meshd/{NET}/friends") == before
 
-    def test_an_ambiguous_name_befriends_nobody(self, community):
+    def test_friend_add_rejects_ambiguous_name(self, community):
         luz, impostor_key = community["luz"], key_of(community["another"])
         wait_for_card(community, "luz", impostor_key)
         output = luz.sh("meshctl friend add ana", check=False)
@@ -132,7 +132,7 @@ class Scenario:
         assert key_of(rosa) in community.run("ana", "meshctl friend add --allow rosa")
         community.wait_for_status("rosa", key_of(ana))
         (request,) = (w for w in community.status("rosa")["warnings"] if w["code"] == "friend_request")
-        # rosa has a friend of that name already, so she gives this one another.
+        # rosa already has a friend named ana, so she picks a different name.
         assert key_of(ana)[:8] in request["remedy"]
         community.run("rosa", f"meshctl friend add --allow {key_of(ana)[:16]} as anita")
         community["luz"].sh(f"systemctl stop {self.unit}")
@@ -153,7 +153,7 @@ class Scenario:
         community.befriend("eva", "luz")
         wait_until_linked(community, "eva", "luz")
 
-    def test_a_newcomer_with_the_other_kind_is_told_how_to_change(self, community):
+    def test_vpn_type_mismatch_prints_fix(self, community):
         paz, (other,) = community.add_machine("paz", 16, vpn="none"), {"tinc", "wireguard"} - {self.kind}
         Router(paz)
         community.init("paz", f"--vpn {other}")
@@ -162,7 +162,7 @@ class Scenario:
         community.run("paz", f"{remedy} --yes --name paz --test-networks {PUBLIC_NETWORK}")
         assert paz.sh(f"find /etc/{other} -mindepth 1") == ""
 
-    def test_two_friends_behind_nat_read_why_they_do_not_connect(self, community):
+    def test_reports_both_friends_behind_nat(self, community):
         assert "Neither of you" in community.run(
             "paz", f"meshctl friend add --allow '{community.key_line('eva')}'"
         )
@@ -173,8 +173,8 @@ class Scenario:
         assert not community.member("luz", "eva")["is_behind_nat"]
 
     @pytest.mark.remedy("friend_behind_nat")
-    def test_they_connect_once_one_forwards_the_port(self, community):
-        """luz and rosa tell eva her address, and luz passes her card on to paz."""
+    def test_friends_behind_nat_connect_after_port_forward(self, community):
+        """eva learns her public address from luz and rosa, and luz forwards her card to paz."""
         remedy = community.wait_for_finding("eva", "friend_behind_nat")["remedy"]
         assert "port 655" in remedy
         community.befriend("eva", "rosa")
@@ -200,7 +200,7 @@ class Scenario:
         community.restore("heir", 17, backup, remove_nftables)
         wait_until_linked(community, "heir", "luz")
 
-    def test_a_stolen_server_is_out_once_its_friend_blocks_it(self, community):
+    def test_block_cuts_off_stolen_server(self, community):
         thief, rosa = community["another"], community["rosa"]
         community.run("rosa", "meshctl block ana")
         wait_until("the link is down", lambda: not reaches(rosa, thief))
@@ -208,7 +208,7 @@ class Scenario:
         wait_until_linked(community, "rosa", "luz", "ana")
         assert not any(reaches(thief, community[name]) for name in ("ana", "luz", "rosa"))
 
-    def test_leave_stops_a_vpn_that_no_mail_needs(self, community):
+    def test_leave_stops_unneeded_vpn(self, community):
         assert self.is_running(community["eva"])
         community.run("eva", "meshctl leave")
         assert not self.is_running(community["eva"])
@@ -225,7 +225,7 @@ class Scenario:
         ana, luz = community["ana"], community["luz"]
         with listen(luz, 6379):
             luz.sh("nft flush ruleset")
-            wait_until("the port is shut again", lambda: not can_connect(ana, vpn_address(luz), 6379))
+            wait_until("the port is blocked again", lambda: not can_connect(ana, vpn_address(luz), 6379))
 
     def test_the_firewall_follows_the_ingress_port(self, community):
         luz = community["luz"]
@@ -246,7 +246,7 @@ class TestTinc(Scenario):
         user = community[name].sh(f"ps -o user:20= -p $(cat /run/{self.unit}.pid)")
         assert user == "meshd-tinc\n"
 
-    def test_an_operators_own_network_keeps_its_hooks_and_privileges(self, community):
+    def test_unmanaged_network_keeps_hooks_and_privileges(self, community):
         heir = community["heir"]
         heir.sh(f"cd {self.directory}; sed -i 1d tinc.conf; rm -r host-up /etc/systemd/system/tinc@*.d")
         heir.sh(f"meshctl setup vpn --yes && sh /usr/local/share/meshd/vpn/confine-tinc.sh {NET}")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd(8)'s recipe for other systems, typed as it is printed, on machines without systemd and apt.
+"""Runs the instructions in meshd(8) verbatim on machines without systemd or apt.
 
-luz has a Postfix with a relay in front of it. ana has only a relay. `meshctl init` creates their VPN.
+luz runs Postfix behind a relay. ana runs only a relay. `meshctl init` creates their VPN.
 """
 
 import re
@@ -27,7 +27,7 @@ sed -i '/^meshd/d' /etc/passwd /etc/shadow /etc/group /etc/gshadow
 
 
 def recipe(manual):
-    """Returns {name: text} for the blocks of the manual's last section but one."""
+    """Returns {name: text} for the code blocks in the manual's second-to-last section."""
     section = sandbox.read(SOURCE / manual).split("\n.Sh ")[-2]
     blocks = re.findall(r"^\.Bd -literal\n(.*?)^\.Ed$", section, re.M | re.S)
     return dict(
@@ -39,7 +39,7 @@ RECIPE = recipe("doc/meshd.8")
 
 
 def supervise(machine, *services):
-    """Runs each of these blocks, and again whenever it ends."""
+    """Runs each of these blocks, restarting it whenever it exits."""
     for name in services:
         machine.write(f"/etc/run-{name}", RECIPE[name])
         machine.start("sh", "-c", f"while :; do sh /etc/run-{name} >>/var/log/run-{name} 2>&1; sleep 1; done")
@@ -87,7 +87,7 @@ def test_both_languages_have_the_same_commands():
 @pytest.mark.sandbox(seconds=60)
 @pytest.mark.ordered
 class TestRecipe:
-    def test_setup_makes_a_relay_alone_and_in_front_of_postfix(self, community):
+    def test_sets_up_relay_standalone_and_in_front_of_postfix(self, community):
         luz = community["luz"]
         set_up_relay(community["ana"])
         luz.sh(f"meshctl domain add {LUZ}")

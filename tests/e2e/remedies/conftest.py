@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every remedy that meshctl prints is tried here.
+"""Tests every remedy that meshctl prints.
 
-A test causes a fault, and the Operator repairs it by following the screens. Each module has a community of
-its own, so that the modules can run in parallel.
+Each test injects a fault, which the Operator fixes by following meshctl's output. Every module gets a
+separate community so that modules can run in parallel.
 """
 
 import pytest

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults and repairs that several modules of remedy tests use."""
+"""Fault injection and repair helpers shared by the remedy tests."""
 
 import contextlib
 import json
@@ -14,15 +14,15 @@ from tests.support.world import EXTERNAL_SENDER, NET, POOL, POOL_PARENT, RESOLVE
 
 OK, WARNING, CRITICAL = range(3)  # exit statuses of `meshctl check`
 
-# The clock is the host's, and no test may set it. This reports that NTP is off. `set-ntp` resets the offset
-# that libfaketime reads from /etc/clock.
+# Tests must not set the host's clock. This fake reports that NTP is off, and its `set-ntp` resets the
+# libfaketime offset in /etc/clock.
 FAKE_TIMEDATECTL = "#!/bin/sh\n[ $1 = set-ntp ] && echo +0 >/etc/clock && rm $0 || printf 'yes\\nno\\n'\n"
 
 
 def check(community, name, expected_status, code=None):
-    """Types `meshctl check` once. Asserts its exit status, and returns its finding with this code.
+    """Runs `meshctl check` once, asserts its exit status, and returns the finding with this code.
 
-    What is true of any small community does not count as a warning.
+    Warnings that are normal for a small community are ignored.
     """
     output, _, exit_status = community[name].sh("meshctl --json --explain check; echo -n $?").rpartition("\n")
     status = json.loads(output)
@@ -49,9 +49,9 @@ def enable_firewall(machine, *allowed, table="inet filter"):
 
 
 def wait_until_rosa_is_unreachable(community):
-    """Waits until rosa knows that her port 25 is shut. She does not before she has relayed for five minutes.
+    """Waits until rosa reports that her port 25 is blocked, which requires five minutes as a relay.
 
-    A successful probe counts for as long. The restarts make the others forget theirs.
+    Successful probes are also cached for five minutes, so the other members are restarted to clear them.
     """
     for name in ("ana", "luz"):
         community[name].sh(f"systemctl restart meshd@{NET}")
@@ -59,7 +59,7 @@ def wait_until_rosa_is_unreachable(community):
 
 
 def add_domain_to_mta(community, domain):
-    """Gives luz's Postfix the mailboxes of luz.example at a further domain."""
+    """Adds a domain to luz's Postfix, with the same mailboxes as luz.example."""
     luz = community["luz"]
     boxes = luz.read("/etc/postfix/boxes")
     more = (line.replace(LUZ, domain) + "\n" for line in boxes.splitlines() if LUZ in line)
@@ -94,28 +94,28 @@ def queue_at(community, relay, count=1):
 
 @contextlib.contextmanager
 def luz_offline(community):
-    """Stops luz's ingress meanwhile, so that her relays queue her mail."""
+    """Stops luz's ingress for the duration of the block so that relays queue her mail."""
     community["luz"].sh(f"systemctl stop {INGRESS}")
     yield
     community["luz"].sh(f"systemctl start {INGRESS}")
 
 
 def leave_only_rosa(community):
-    """Ends the friendship of luz and ana. rosa is then luz's only relay, and her way to the publisher."""
+    """Unfriends luz and ana, leaving rosa as luz's only relay and only path to the publisher."""
     community.run("luz", "meshctl friend remove ana")
     community.run("ana", "meshctl friend remove luz")
-    community.wait_for_relays("luz", ["rosa"], RESOLVER)  # luz no longer takes what ana accepts
+    community.wait_for_relays("luz", ["rosa"], RESOLVER)  # luz no longer accepts mail via ana
 
 
 def leave(community, name):
-    """Types `meshctl leave`, and waits until luz and senders have the news, as the instructions intend."""
+    """Runs `meshctl leave` and, as it instructs, waits until luz and senders see the change."""
 
     def is_gone():
         relays = community.published_relays("luz", RESOLVER)  # none if the resolver is slow
         return relays and name not in relays
 
     community.run(name, "meshctl leave")
-    wait_until(f"luz knows that {name} leaves", lambda: not community.member("luz", name)["offers_relay"])
+    wait_until(f"luz sees {name} leaving", lambda: not community.member("luz", name)["offers_relay"])
     wait_until(f"senders no longer find {name}", is_gone, SECONDS, interval=1)
 
 
@@ -130,7 +130,7 @@ def dump_pool(publisher):
 
 
 def delete_record(community, finding):
-    """Deletes the record that a remedy names from the pool's parent zone."""
+    """Deletes the record specified in a remedy from the pool's parent zone."""
     record = finding.extract(r"delete this DNS record:\n  (.*)")
     assert record in community.zones[POOL_PARENT]
     community.set_zone(POOL_PARENT, community.zones[POOL_PARENT].replace(record, ""))

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the tests of canaries share. luz has two relays, and rosa's is the one that fails."""
+"""Helpers for the canary tests. luz has two relays, and rosa's fails."""
 
 from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, SECONDS
 from tests.support.sandbox import wait_until
 
 
 def edit_relay(community, parameter, relay="rosa"):
-    """Edits a relay's generated configuration. No timer runs here, so that lasts until it restarts."""
+    """Edits a relay's generated configuration. With no timers running, the edit lasts until a restart."""
     community[relay].run("postconf", "-c", RELAY_CONFIG, "-e", parameter)
     community[relay].sh(f"systemctl reload {RELAY}")
 
@@ -28,7 +28,7 @@ def wait_for_state(community, relay, state):
 
 
 def expect_withdrawal(community, operator, outcome, reply, meanwhile=lambda: None):
-    """Checks that rosa leaves DNS, that luz reads `reply`, and that she returns by the remedy."""
+    """Checks that rosa is withdrawn from DNS, luz's status quotes `reply`, and the remedy restores rosa."""
 
     def read(_):
         community.wait_for_relays("luz", ["ana"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the name servers answer for luz's name, and what her publisher knows about her relays."""
+"""Remedies for wrong DNS answers for luz's MX host, and for relays that the publisher cannot probe."""
 
 import re
 
@@ -23,12 +23,12 @@ def unblock_outbound_port_25(community, name):
     community[name].sh("meshctl check", check=False)
 
 
-def test_status_names_whom_luz_has_to_trust(community):
+def test_status_lists_trusted_parties(community):
     community.wait_for_details("luz", f"the registrars of your domains and of {POOL} the publishers: ana")
 
 
 @pytest.mark.remedy("publisher_reaches_nobody")
-def test_the_publisher_has_no_outgoing_port_25(community, operator):
+def test_publisher_outbound_port_25_blocked(community, operator):
     """SPEC 10.3, 10.4"""
 
     def fix(_):
@@ -44,8 +44,8 @@ def test_the_publisher_has_no_outgoing_port_25(community, operator):
 
 
 @pytest.mark.remedy("relay_unreached")
-def test_nobody_else_has_reached_the_only_publisher(community, operator):
-    """luz's ingress first has to forget the mail that has come through ana."""
+def test_only_publisher_never_reached_externally(community, operator):
+    """Clears the ingress's record of earlier mail through ana first."""
 
     def send_from_outside(finding):
         recipient = finding.extract(r"outside account to (\S+)\.")
@@ -62,7 +62,7 @@ def test_nobody_else_has_reached_the_only_publisher(community, operator):
 
 
 @pytest.mark.remedy("pool_relays_missing")
-def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, operator):
+def test_name_server_substitutes_its_address_for_relays(community, operator):
     """SPEC 10.7"""
 
     def fix(finding):
@@ -81,7 +81,7 @@ def test_a_name_server_gives_its_own_address_in_place_of_the_relays(community, o
 
 
 @pytest.mark.remedy("own_ns_frozen")
-def test_after_publish_no_the_zone_is_no_longer_served(community, operator):
+def test_publish_no_stops_serving_zone(community, operator):
     """SPEC 10.6"""
     community.setup_publisher("rosa", "nsd")
     community.delegate("ana", "rosa")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks that the `remedy` markers and the host traits name exactly the remedies that meshctl has."""
+"""Checks that the `remedy` markers and host traits cover exactly the remedies in meshctl."""
 
 import importlib
 import json
@@ -31,7 +31,7 @@ def tested():
     return codes
 
 
-def test_each_remedy_is_tried(build, tested):
+def test_every_remedy_has_a_test(build, tested):
     codes = json.loads(sandbox.run(build.meshctl, "codes").stdout)
     with_remedy = {each["code"] for each in codes if each["has_remedy"]}
     assert with_remedy == {code.removeprefix("doctor:") for code in tested}

@@ -22,7 +22,7 @@ def warning(community, name, code):
     return next((each for each in community.findings(name) if each["code"] == code), None)
 
 
-def test_a_queue_that_is_copied_loses_nothing(community):
+def test_copied_queue_is_not_reported_lost(community):
     with luz_offline(community):
         queue_at(community, "ana")
         community["ana"].sh(
@@ -34,8 +34,8 @@ def test_a_queue_that_is_copied_loses_nothing(community):
 
 @pytest.mark.remedy("queue_deleted", "queued_mail_lost")
 @pytest.mark.parametrize("relay, deleted", [("ana", QUEUE), ("rosa", f"{QUEUE}/deferred")])
-def test_relay_and_home_say_what_is_lost(community, relay, deleted):
-    """SPEC 6.2. meshd is not there to see it happen."""
+def test_relay_and_home_report_deleted_queue(community, relay, deleted):
+    """SPEC 6.2. The queue is deleted while meshd is stopped."""
     machine = community[relay]
     with luz_offline(community):
         queue_at(community, relay, 7)
@@ -46,7 +46,7 @@ def test_relay_and_home_say_what_is_lost(community, relay, deleted):
     at_relay, at_home = warning(community, relay, "queue_deleted"), warning(
         community, "luz", "queued_mail_lost"
     )
-    assert at_relay["count"] >= 7 and at_home["count"] >= 7  # a canary may have been there too
+    assert at_relay["count"] >= 7 and at_home["count"] >= 7  # the count may include a canary
     for finding in (at_relay, at_home):
         assert EXTERNAL_SENDER in machine.sh(re.search(r"meshctl \w+ \w+ \w+", finding["remedy"])[0])
     community.mail.deliver("marta@luz.example")
@@ -64,7 +64,7 @@ def backdate_queue(machine, days):
 
 def wait_until_cleared(community, name, code):
     community.check(name)
-    wait_until(f"{code} ends at {name}", lambda: not warning(community, name, code), SECONDS, interval=1)
+    wait_until(f"{code} clears on {name}", lambda: not warning(community, name, code), SECONDS, interval=1)
 
 
 @pytest.mark.remedy("mail_expiring", "absence_notice_failed")

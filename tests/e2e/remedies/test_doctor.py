@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Remedies for what only `meshctl doctor` sees, or sees first."""
+"""Remedies for problems that `meshctl doctor` detects first or exclusively."""
 
 import pytest
 
@@ -20,18 +20,18 @@ def luz(community):
 
 
 @pytest.mark.remedy("doctor:wrong_permissions")
-def test_a_user_can_change_the_friends_file(luz, operator):
+def test_friends_file_writable_by_user(luz, operator):
     luz.sh(f"chown marta /etc/meshd/{NET}/friends")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("doctor:wrong_permissions/key")
-def test_everybody_can_read_the_key(luz, operator):
+def test_key_world_readable(luz, operator):
     luz.sh(f"chmod o+r /etc/meshd/{NET}/key")
     operator.repair("luz")
 
 
-def test_status_shows_the_facts_only_to_root(community, luz):
+def test_status_shows_host_checks_only_to_root(community, luz):
     luz.sh(f"chmod o+r /etc/meshd/{NET}/key")
     as_root = luz.sh("meshctl status", check=False)
     as_meshd = luz.sh("setpriv --reuid meshd --regid meshd --clear-groups meshctl status", check=False)
@@ -40,32 +40,32 @@ def test_status_shows_the_facts_only_to_root(community, luz):
 
 
 @pytest.mark.remedy("doctor:meshd_down")
-def test_meshd_has_stopped(luz, operator):
+def test_meshd_stopped(luz, operator):
     luz.sh(f"systemctl stop meshd@{NET}")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("relay_mta_down")
-def test_the_relay_has_stopped(community, operator):
+def test_relay_stopped(community, operator):
     community["rosa"].sh(f"systemctl stop {RELAY}")
     operator.repair("rosa")
 
 
 @pytest.mark.remedy("doctor:setup_missing")
-def test_the_relay_has_stopped_and_lost_its_configuration(community, operator):
+def test_relay_stopped_and_config_missing(community, operator):
     community["rosa"].sh(f"systemctl stop {RELAY}; rm -r {RELAY_CONFIG}")
     operator.repair("rosa")
 
 
 @pytest.mark.remedy("state_not_writable")
-def test_root_has_restored_the_lookup_tables(community, operator):
+def test_lookup_tables_owned_by_root(community, operator):
     community["ana"].sh(f"chown -R root /var/lib/meshd/{NET}/tables; systemctl restart meshd@{NET}")
     operator.repair("ana")
 
 
 @pytest.mark.remedy("state_not_writable")
-def test_a_restore_has_brought_no_lookup_tables(community, operator):
-    """Nor setup's journal, without which nothing writes them again."""
+def test_lookup_tables_missing_after_restore(community, operator):
+    """The setup journal is missing too, so the tables are not recreated automatically."""
     lost = f"/var/lib/meshd/{NET}/tables /etc/meshd/undo/relay"
     community["ana"].sh(f"rm -r {lost} && systemctl restart meshd@{NET}")
     operator.add_manual_step(
@@ -75,7 +75,7 @@ def test_a_restore_has_brought_no_lookup_tables(community, operator):
 
 
 @pytest.mark.remedy("vpn_down")
-def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
+def test_unmanaged_vpn_down(luz, operator):
     luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
     operator.add_manual_step(
         "vpn_down", lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}")
@@ -84,7 +84,7 @@ def test_a_vpn_that_meshctl_does_not_know_is_down(luz, operator):
 
 
 @pytest.mark.remedy("mta_down")
-def test_an_mta_without_a_driver_has_stopped(community, luz, operator):
+def test_mta_without_driver_stopped(community, luz, operator):
     community.configure("luz", "mta", "other")
     luz.sh("systemctl stop postfix")
     operator.add_manual_step("mta_down", lambda _: luz.sh("systemctl start postfix"))
@@ -108,7 +108,7 @@ def test_version_1_1_stored_mta_other_before_postfix_was_installed(community, lu
 
 
 @pytest.mark.remedy("doctor:tinc_address_stale")
-def test_tinc_has_an_old_address(luz, operator):
+def test_stale_tinc_address(luz, operator):
     def correct_address(finding):
         path, line = finding.extract(r"(/etc/tinc/\S+) .*\n  (Address = .*)")
         luz.sh(f"sed -i 's/^Address.*/{line}/' {path}")
@@ -124,18 +124,18 @@ def exchange_host_files(community):
 
 
 def run_while_ana_is_down(community, command):
-    """Checks that the command gives luz a way into the VPN that does not depend on ana."""
+    """Checks that the command connects luz to the VPN without going through ana."""
     ana, luz = community["ana"], community["luz"]
     ana.sh(f"systemctl stop tinc@{NET}")
     luz.sh(command)
     wait_until("luz reaches rosa", lambda: pings(luz, community["rosa"].vpn))
     ana.sh(f"systemctl start tinc@{NET}")
-    # A message that meets an outage too short to be noticed would stay queued for five minutes.
+    # A message sent during an outage too short to detect would stay queued for five minutes.
     wait_until("ana reaches luz", lambda: pings(ana, luz.vpn))
 
 
 @pytest.mark.remedy("doctor:tinc_single_link")
-def test_tinc_knows_only_one_friend(community, luz, operator):
+def test_tinc_has_single_peer(community, luz, operator):
     def add_rosa(finding):
         exchange_host_files(community)
         run_while_ana_is_down(community, finding.command.replace("NAME", "rosa"))
@@ -146,7 +146,7 @@ def test_tinc_knows_only_one_friend(community, luz, operator):
 
 
 @pytest.mark.remedy("doctor:tinc_single_link")
-def test_tinc_knows_two_friends_and_connects_to_one(community, luz, operator):
+def test_tinc_connects_to_one_of_two_peers(community, luz, operator):
     luz.sh(f"sed -i /^Address/d {TINC}/hosts/luz; sed -i '/^ConnectTo = rosa/d' {TINC}/tinc.conf")
     exchange_host_files(community)
     operator.add_manual_step(
@@ -181,7 +181,7 @@ def test_no_ntp_client_is_installed(luz, operator):
 
 
 @pytest.mark.remedy("ns_faulty/publisher_silent", "doctor:meshd_down")
-def test_a_name_server_goes_on_without_meshd(community, operator):
+def test_name_server_running_without_meshd(community, operator):
     """This is reported after three and a half minutes."""
     community["ana"].sh(f"systemctl stop meshd@{NET}")
     operator.repair("luz")

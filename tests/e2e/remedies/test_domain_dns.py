@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Remedies for mistakes in the DNS of a member's own domain."""
+"""Remedies for DNS mistakes in a member's domain."""
 
 import re
 
@@ -18,19 +18,19 @@ OUTSIDE = "mail.outside.example"  # the external sender's machine
 
 
 @pytest.mark.remedy("mx_wrong_name/missing_dot")
-def test_the_mx_lacks_its_final_dot(community, operator):
+def test_mx_missing_trailing_dot(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('luz')}")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("mx_wrong_name/backup_missing_dot")
-def test_the_backup_mx_lacks_its_final_dot(community, operator):
+def test_backup_mx_missing_trailing_dot(community, operator):
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("mx_wrong_name/alias")
-def test_the_mx_is_a_cname_of_the_right_name(community, operator):
+def test_mx_points_to_cname(community, operator):
     others = re.sub(r"(?m)^@ MX .*\n", "", community.zones[LUZ])
     community.set_zone(LUZ, f"@ MX 10 alias\nalias CNAME {community.mx('luz')}.\n{others}")
     operator.repair("luz")
@@ -49,20 +49,20 @@ def test_a_parked_domain_has_a_null_mx(community, operator):
 
 
 @pytest.mark.remedy("mx_wrong_name/other_member")
-def test_the_mx_names_another_member(community, operator):
+def test_mx_points_to_another_member(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('ana')}.")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("mx_wrong_name")
-def test_the_mx_names_nobody(community, operator):
+def test_mx_points_to_unknown_member(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('luz')[1:]}.")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("resolver_down")
 def test_the_resolver_does_not_answer(community, operator):
-    """meshd restarts, so it has never had an answer."""
+    """meshd is restarted so that it has no cached answers."""
     luz = community["luz"]
     luz.sh(f"echo nameserver 203.0.113.99 >/etc/resolv.conf; systemctl restart meshd@{NET}")
     operator.add_manual_step(
@@ -80,7 +80,7 @@ def test_the_name_servers_are_down(community, operator):
 
 @pytest.fixture
 def zone(community):
-    """The records of luz.example when all is well. Afterwards they are restored, and so is the parent."""
+    """The correct records for luz.example. Restores the zone and its parent after the test."""
     records = f"@ MX 10 {community.mx('luz')}.\nmail A {community['luz'].public}\n"
     parent = community.zones["example"]
     community.set_zone(LUZ, records)
@@ -90,7 +90,7 @@ def zone(community):
 
 
 def serve_copy(community, machine):
-    """Has a further name server answer for luz.example as the registrar's does now."""
+    """Starts another name server with a snapshot of the luz.example zone."""
     machine.write("/etc/nsd/nsd.conf.d/luz.conf", nsd_zone(LUZ, "/etc/nsd/luz"))
     machine.write("/etc/nsd/luz", community.registrar.read(f"/etc/nsd/{LUZ}.zone"))
     machine.sh("systemctl restart nsd")
@@ -104,8 +104,8 @@ def delete_mx(community, finding):
 
 
 @pytest.mark.remedy("domain_ns_faulty/disagree", "domain_ns_faulty/one_down")
-def test_one_of_two_name_servers_has_an_old_mx_and_then_stops(community, zone):
-    """The second one runs on the external sender's machine. Relays know the right MX, and keep it."""
+def test_second_name_server_stale_then_down(community, zone):
+    """The second server runs on the external sender's machine. Relays keep using the correct MX."""
     secondary, ns = community.external, f"@ NS {OUTSIDE}.\n"
     community.set_zone(LUZ, f"@ MX 10 {OUTSIDE}.\n{ns}")
     serve_copy(community, secondary)
@@ -119,7 +119,7 @@ def test_one_of_two_name_servers_has_an_old_mx_and_then_stops(community, zone):
 
 
 @pytest.mark.remedy("mx_host_harmful")
-def test_the_registrar_adds_an_mx_that_refuses(community, zone):
+def test_extra_mx_rejects_mail(community, zone):
     community.external.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
     community.external.sh("systemctl restart postfix")
     community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n")
@@ -130,8 +130,8 @@ def test_the_registrar_adds_an_mx_that_refuses(community, zone):
 
 
 @pytest.mark.remedy("mx_host_untested/unknown")
-def test_a_mistyped_mx_stands_beside_the_right_one(community, zone):
-    """Its key is the lowest of all, so it would win the tie (SPEC 8.3)."""
+def test_mistyped_mx_alongside_correct_mx(community, zone):
+    """The mistyped key sorts first, so it would win the tie (SPEC 8.3)."""
     pool = community.mx("luz").partition(".")[2]
     community.set_zone(LUZ, f"{zone}@ MX 10 {'a' * 16}.{pool}.\n")
     delete_mx(community, check(community, "luz", WARNING, "mx_host_untested/unknown"))
@@ -139,8 +139,8 @@ def test_a_mistyped_mx_stands_beside_the_right_one(community, zone):
 
 
 @pytest.mark.remedy("mx_host_untested/other_server", "mx_host_untested")
-def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
-    """One takes the mail, and then has luz on a blocklist. At the other nothing listens."""
+def test_unverifiable_third_party_mx_hosts(community, zone):
+    """One host accepts mail and later blocklists luz. The other refuses connections."""
     community.external.sh(f"postconf -e relay_domains={LUZ}; systemctl restart postfix")
     community.set_zone(LUZ, f"{zone}@ MX 10 {OUTSIDE}.\n@ MX 20 ns.example.\n")
     assert "delete" not in check(community, "luz", WARNING, "mx_host_untested/other_server")["remedy"]
@@ -165,7 +165,7 @@ def test_other_mx_hosts_whose_mail_cannot_be_followed(community, zone):
 
 
 @pytest.mark.remedy("domain_bogus/expired", "domain_bogus")
-def test_the_signatures_of_the_domain_expire(community, zone):
+def test_domain_signatures_expired(community, zone):
     registrar = community.registrar
     key = registrar.sh(f"cd /tmp && ldns-keygen -k -a ECDSAP256SHA256 {LUZ}").strip()
 
@@ -184,8 +184,8 @@ def test_the_signatures_of_the_domain_expire(community, zone):
 
 
 @pytest.mark.remedy("dns_only_by_resolver")
-def test_split_horizon_dns_is_no_outage(community, zone):
-    """The resolver of luz's network has an inside view of the domain. Then it is also the only way out."""
+def test_split_horizon_dns_is_not_an_outage(community, zone):
+    """luz's LAN resolver serves an internal view of the domain. Later, direct DNS queries are blocked."""
     luz = community["luz"]
     records = ("NS dns.lan.", "MX 10 mail.lan.", "A 192.168.1.2")
     luz.write(
@@ -204,7 +204,7 @@ def test_split_horizon_dns_is_no_outage(community, zone):
 
 
 @pytest.mark.remedy("relay_not_accepting")
-def test_the_relays_could_not_look_up_a_new_domain(community, operator):
+def test_relays_fail_to_resolve_new_domain(community, operator):
     relays = community["ana"], community["rosa"]
 
     def end_outage(finding):

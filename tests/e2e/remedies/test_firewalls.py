@@ -19,7 +19,7 @@ def luz(community):
 
 
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
-def test_iptables_rejects_what_no_rule_accepts(luz, operator):
+def test_iptables_rejects_by_default(luz, operator):
     for match in (
         "-i lo",
         "-m conntrack --ctstate ESTABLISHED",
@@ -32,7 +32,7 @@ def test_iptables_rejects_what_no_rule_accepts(luz, operator):
 
 
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")
-def test_fail2ban_has_a_chain_before_the_firewall(luz, operator):
+def test_fail2ban_chain_precedes_firewall(luz, operator):
     luz.run("nft", "add table inet f2b-table")
     luz.run("nft", "add chain inet f2b-table f2b-chain { type filter hook input priority -1; }")
     enable_firewall(luz, "tcp dport { 655, 10655 }", "udp dport 655", table="ip own")
@@ -69,7 +69,7 @@ def test_firewalld_blocks_the_ingress_port(luz, operator):
 
 @pytest.mark.remedy("relay_unreachable", "doctor:port25_unreachable")
 def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
-    """The filter is on the bridge, where no doctor can see it."""
+    """The filter is on the bridge, invisible to `meshctl doctor`."""
     sandbox.run(
         "nft",
         "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"

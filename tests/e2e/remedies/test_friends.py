@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("unknown_peer")
-def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
+def test_one_sided_key_exchange(community, operator):
     community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
     community.run("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
     line = community.key_line("eva") + "\n"
@@ -25,7 +25,7 @@ def test_a_newcomer_has_anas_key_line_but_not_the_reverse(community, operator):
 
 
 @pytest.mark.remedy("friend_request")
-def test_a_friends_friend_asks_for_friendship(community, operator):
+def test_friend_request_from_friend_of_friend(community, operator):
     wait_until("eva has rosa's card", lambda: community.member("eva", "rosa")["has_card"])
     community.run("eva", "meshctl friend add --allow rosa")
     finding = community.wait_for_finding("rosa", "friend_request")
@@ -35,8 +35,8 @@ def test_a_friends_friend_asks_for_friendship(community, operator):
 
 
 @pytest.mark.remedy("no_role/no_domains", "mx_elsewhere")
-def test_a_newcomer_begins_as_a_relay(community, operator):
-    """Her Postfix has no port for the Internet yet. `domain add` says what it needs."""
+def test_relay_only_member_adds_first_domain(community, operator):
+    """Her Postfix has no external port yet. `domain add` explains how to add one."""
 
     def add_domain(finding):
         add = fix_commands(finding.remedy)[0].replace("DOMAIN", "paz.example")
@@ -96,7 +96,7 @@ def test_the_server_was_stolen(community, operator):
     """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
 
     def wait_for_old_mx_to_expire(finding):
-        """Until its TTL ends, senders hand mail to the old server's relays."""
+        """Senders keep using the old server's relays until the TTL expires."""
         assert "your old server" in finding.text
         record = f"10 {community.mx('luz')}."
         wait_until("senders see the new MX", lambda: community.dig(LUZ, "MX") == [record], interval=1)

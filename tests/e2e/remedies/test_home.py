@@ -24,7 +24,7 @@ def operator(community, operator):
 
 
 @pytest.mark.remedy("no_friends", "no_role", "key_not_accepted", "relay_not_allowed", "mx_elsewhere")
-def test_status_leads_from_init_to_working_mail(community, operator):
+def test_status_guides_from_init_to_working_mail(community, operator):
     community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA)
     operator.repair("eva")
@@ -51,13 +51,13 @@ def test_the_internet_connection_is_down(community):
 
 
 @pytest.mark.remedy("public_address_changed")
-def test_the_provider_assigns_another_address(community, operator):
+def test_provider_changes_public_address(community, operator):
     community["luz"].sh("ip address del 203.0.113.21/24 dev wan; ip address add 203.0.113.31/24 dev wan")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("observe_mode")
-def test_meshd_only_observes(community, operator):
+def test_observe_mode_left_on(community, operator):
     community.configure("luz", "observe", "yes")
     operator.repair("luz")
 

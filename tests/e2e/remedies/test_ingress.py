@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Remedies for the ingress. At the end luz's server moves into a container, and then counts as remote."""
+"""Remedies for the ingress. The last tests move luz's server into a container, then treat it as remote."""
 
 import shlex
 
@@ -37,7 +37,7 @@ def luz(community):
 
 
 @pytest.mark.remedy("ingress_down")
-def test_the_ingress_has_stopped(luz, operator):
+def test_ingress_stopped(luz, operator):
     luz.sh(f"systemctl stop {INGRESS}")
     operator.repair("luz")
 
@@ -60,7 +60,7 @@ def test_the_firewall_masquerades_on_all_interfaces(luz, operator):
 
 
 @pytest.mark.remedy("mta_no_postmaster")
-def test_the_server_lacks_a_further_domain(community, luz, operator):
+def test_mail_server_not_configured_for_added_domain(community, luz, operator):
     """From loopback, Postfix accepts any domain."""
 
     def remove_the_domain(finding):
@@ -73,8 +73,8 @@ def test_the_server_lacks_a_further_domain(community, luz, operator):
 
 
 @pytest.mark.remedy("ingress_down", "doctor:port_in_use")
-def test_another_program_has_the_port(luz, operator):
-    """It hangs up at once, so that no delivery waits for a timeout."""
+def test_ingress_port_in_use(luz, operator):
+    """The other program disconnects immediately so that deliveries do not wait for a timeout."""
     listen = f"import socket; s = socket.create_server(('{luz.vpn}', 2525))\nwhile True: s.accept()"
     luz.sh(f'systemctl stop {INGRESS}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 &')
     wait_until("the other program listens", lambda: luz.sh("ss -Hlnt 'sport = :2525'"))
@@ -83,7 +83,7 @@ def test_another_program_has_the_port(luz, operator):
 
 
 @pytest.mark.remedy("doctor:wrong_permissions/tls_key")
-def test_everybody_can_read_the_tls_key(luz, operator):
+def test_tls_key_world_readable(luz, operator):
     luz.sh(f"chmod o+r {TLS_KEY}")
     operator.repair("luz")
 
@@ -106,14 +106,14 @@ def test_root_owns_the_state_directory(community, luz, operator):
 
 
 def assert_client_is_visible(community):
-    """Checks the last message, which the operator has had sent."""
+    """Checks the client address in the message that Operator.repair() just sent."""
     subject = f"\nSubject: message {len(community.mail.sent)}\n"
     (text,) = (message.text for message in mailbox_messages(community["box"]) if subject in message.text)
     assert f"[{EXTERNAL}]" in text.partition("\nReceived: ")[2].splitlines()[0]
 
 
 @pytest.mark.remedy("client_hidden_by_proxy")
-def test_docker_has_lost_its_nat_rule(community, luz, operator):
+def test_docker_nat_rule_missing(community, luz, operator):
     luz.sh("systemctl stop postfix")
     community.configure("luz", "mta", "other")
     box = community.members["box"] = homes.postfix_in_a_container(luz, LUZ)
@@ -150,7 +150,7 @@ def test_the_server_is_on_another_machine(community, operator):
     operator.repair("luz")
     assert_client_is_visible(community)
 
-    # That server also gets the postmaster's copy of an alert that cannot leave.
+    # The remote server also receives the postmaster's copy of an undeliverable alert.
     request = '{"subjects": ["no_role"], "kind": "firing", "wants_local_copy": true}'
     assert "postmaster-only" in community["luz"].sh(
         f"echo '{request}' | meshd --net {NET} --job alert 2>&1", check=False

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""luz joins with a domain that has DANE and an enforced MTA-STS policy, and keeps both.
+"""luz joins with a domain that uses DANE and an enforced MTA-STS policy, and keeps both.
 
-The relays ana and paz get their certificates from Pebble, by lego. The external sender follows
-policies with postfix-mta-sts-resolver.
+The relays, ana and paz, use lego to get certificates from Pebble. The external sender enforces policies with
+postfix-mta-sts-resolver.
 """
 
 import re
@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
 
 ETC = f"/etc/meshd/{NET}"
 STS_RECORD = '_mta-sts.luz.example. TXT "v=STSv1; id=1"'
-FIELDS = "-noout -issuer -serial"  # of a certificate
+FIELDS = "-noout -issuer -serial"  # options for openssl x509
 OLD_MX = f"{LUZ}. MX 10 mail.{LUZ}."
 
 
@@ -68,7 +68,7 @@ def wait_for_doctor(community, name, code):
 
 
 def follow(community, remedy):
-    """Publishes the policy and the records that a remedy has."""
+    """Publishes the policy and DNS records printed in a remedy."""
     remedy = re.sub(r"^ +", "", remedy, flags=re.M)
     if policy := policy_in(remedy):
         community["luz"].write(POLICY, policy)
@@ -113,7 +113,7 @@ def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
 
 
 @pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_step/unreadable")
-def test_status_sends_her_to_the_doctor_and_neither_prints_an_mx(community):
+def test_no_mx_is_suggested_while_policy_is_unreadable(community):
     community.wait_for_finding("luz", "mx_sts_policy")
     url = wait_for_doctor(community, "luz", "mta_sts_step/unreadable").extract(r"Serve the policy at (\S+)\.")
     assert url.endswith(POLICY.removeprefix("/etc/sts"))
@@ -140,7 +140,7 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
 
 
 @pytest.mark.remedy("doctor:mta_sts_step/policy", "doctor:mta_sts_step/mx")
-def test_the_policy_comes_first_and_then_the_mx(community):
+def test_policy_is_updated_before_mx(community):
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
     assert re.findall(r"^  mx: (.*)", policy, re.M) == expected and " MX " not in policy
@@ -166,7 +166,7 @@ def test_a_sender_that_enforces_the_policy_delivers_through_each_relay(community
 
 
 @pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_step/mx")
-def test_her_name_alone_as_mx_is_not_green(community):
+def test_reports_pool_mx_not_covered_by_policy(community):
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
     community["luz"].sh("meshctl check")
     community.wait_for_finding("luz", "mx_sts_uncovered")
@@ -178,7 +178,7 @@ def test_her_name_alone_as_mx_is_not_green(community):
 
 @pytest.mark.remedy("doctor:mta_sts_step/offer")
 def test_a_domain_without_a_policy_is_offered_one_on_request(community):
-    """Her provider blocks port 25 now, so the doctor sees the certificates through the VPN."""
+    """With outbound port 25 blocked, `meshctl doctor` fetches the certificates over the VPN."""
     luz = community["luz"]
     luz.run(
         "nft", "table ip t { chain c { type filter hook output priority 0; oif wan tcp dport 25 reject; }; }"
@@ -192,7 +192,7 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     deliver_verified(community, "ana")
 
 
-def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
+def test_renews_certificate_and_never_serves_expired_one(community):
     paz = community["paz"]
 
     def served_certificate():
@@ -203,7 +203,7 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
     def run_timer_after(days):
         print(paz.sh(f"faketime '+{days} days' meshctl setup certificate --yes", check=False))
         stored = paz.sh(f"openssl x509 {FIELDS} -in {ETC}/mx.pem")
-        wait_until("paz's relay shows that certificate", lambda: served_certificate() == stored, interval=1)
+        wait_until("paz's relay serves the certificate", lambda: served_certificate() == stored, interval=1)
         return stored
 
     def warns_after(days):
@@ -212,7 +212,7 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
 
     first, renewed = run_timer_after(1), run_timer_after(acme.CERTIFICATE_DAYS - 15)
     assert "Pebble" in renewed and renewed != first
-    # A closed port 80 would not do: the CA may reuse the last authorization.
+    # Blocking port 80 is not enough, because the CA may reuse the last authorization.
     paz.sh("iptables -A OUTPUT -p tcp --dport 14000 -j REJECT")
     assert run_timer_after(acme.CERTIFICATE_DAYS - 15) == renewed
     assert not warns_after(acme.CERTIFICATE_DAYS - 15)
@@ -222,14 +222,14 @@ def test_a_certificate_is_renewed_in_time_and_never_shown_expired(community):
     wait_until("the warning ends", lambda: not warns_after(0))
 
 
-def test_the_doctor_notices_when_a_relay_gives_up_its_certificate(community):
+def test_doctor_detects_removed_relay_certificate(community):
     community.run("paz", "meshctl undo certificate")
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
 
 
 @pytest.mark.remedy("mx_host_harmful/former_relay")
-def test_a_blocked_relay_must_leave_the_mx(community):
+def test_blocked_relay_must_be_removed_from_mx(community):
     community["luz"].run("nft", "delete table ip t")
     community.run("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_host_harmful/former_relay")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""luz's relay stands in front of her own server, and carries her own mail (SPEC 8.2)."""
+"""luz runs a relay in front of her mail server, so it also carries her inbound mail (SPEC 8.2)."""
 
 import pytest
 
@@ -23,7 +23,7 @@ def wait_for_route(community, state):
             (LUZ, "luz", state)
         ]
 
-    wait_until(f"luz's own route is {state}", has_state, SECONDS, interval=1)
+    wait_until(f"luz's local route is {state}", has_state, SECONDS, interval=1)
 
 
 def wait_for_delivery(community, count):
@@ -31,10 +31,10 @@ def wait_for_delivery(community, count):
         messages = community.query("luz", f"trace {MARTA}")["messages"]
         return sum((each["state"], each["relay"]) == ("delivered", "luz") for each in messages) == count
 
-    wait_until("luz's own relay has brought the message", is_delivered, SECONDS, interval=1)
+    wait_until("luz's local relay delivers the message", is_delivered, SECONDS, interval=1)
 
 
-def test_own_mail_takes_the_own_route(community):
+def test_local_domain_uses_local_route(community):
     community.setup_relay("luz")
     wait_for_route(community, "active")
     send_through(community, "luz")
@@ -43,7 +43,7 @@ def test_own_mail_takes_the_own_route(community):
 
 
 @pytest.mark.remedy("own_relay_stuck")
-def test_a_firewall_stands_between_the_relay_and_the_ingress(community):
+def test_firewall_blocks_relay_from_local_ingress(community):
     luz = community["luz"]
     chain = "type filter hook input priority 0; ip daddr 127.0.0.1 tcp dport 2525 reject with tcp reset;"
     luz.run("nft", f"table inet local {{ chain in {{ {chain} }}; }}")
@@ -70,7 +70,7 @@ def test_no_mail_is_queued_while_the_queue_cannot_be_listed(community):
     finding = community.wait_for_finding("luz", "queue_listing_failed")
     wait_for_route(community, "paused")
     luz.sh(f"systemctl stop {INGRESS}")
-    wait_until("the relay defers what it would have to queue", is_deferred, SECONDS, interval=1)
+    wait_until("the relay defers mail instead of queuing it", is_deferred, SECONDS, interval=1)
     luz.sh(f"systemctl start {INGRESS}")
     assert smtp.rcpt(MARTA, to=luz.public, machine=community.external).startswith("250")
     community.run("luz", fix_commands(finding["remedy"])[0])

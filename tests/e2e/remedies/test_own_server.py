@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults behind a server that answers: one `meshctl check` finds each, and the next finds it repaired."""
+"""Failures in a mail server that still responds. A single `meshctl check` detects each failure or fix."""
 
 import pytest
 
@@ -20,7 +20,7 @@ TEO = "teo.example"
 
 @pytest.fixture
 def luz(community):
-    """luz's machine. Afterwards its Postfix has the old configuration, and mail arrives."""
+    """luz's machine. After the test, restores the Postfix configuration and checks that mail arrives."""
     luz = community["luz"]
     luz.sh("cp /etc/postfix/main.cf /etc/postfix/master.cf /tmp")
     yield luz
@@ -46,15 +46,15 @@ def wait_for_queue(luz, text, count=1):
 
 
 def offer_messages(community, count):
-    """Returns the replies that a sender gets from ana's relay for so many messages to marta."""
+    """Sends `count` messages to marta through ana's relay and returns the replies."""
     with smtp.Session(to=community["ana"].public, machine=community.external) as session:
         session.command(f"EHLO {smtp.HELO_NAME}")
         return [session.submit(MARTA, sender=EXTERNAL_SENDER) for _ in range(count)]
 
 
 @pytest.mark.remedy("mta_queue_stuck")
-def test_the_content_filter_behind_the_queue_is_dead(community, luz):
-    """The second recipient is an alias, which Postfix has replaced by a local user before it queues."""
+def test_after_queue_content_filter_down(community, luz):
+    """The second recipient is an alias, which Postfix rewrites to a local user before queuing."""
     alias = f"virtual_alias_maps=inline:{{pepe@{LUZ}=pepe@localhost}}"
     configure(luz, f"content_filter={FILTER_TRANSPORT}", alias, "home_mailbox=Maildir/")
     luz.sh("chown -R pepe /var/home/pepe")
@@ -69,7 +69,7 @@ def test_the_content_filter_behind_the_queue_is_dead(community, luz):
 
 
 @pytest.mark.remedy("mta_rejects_messages")
-def test_the_content_filter_before_the_queue_is_dead(community, luz):
+def test_before_queue_content_filter_down(community, luz):
     """With this option Postfix connects to the filter only when it has the whole message."""
     configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
     assert [reply[:9] for reply in offer_messages(community, 2)] == ["451 4.3.0"] * 2
@@ -81,7 +81,7 @@ def test_the_content_filter_before_the_queue_is_dead(community, luz):
 
 
 @pytest.mark.remedy("mta_defers")
-def test_relays_queue_for_a_server_that_defers_only_at_the_operators_word(community, luz):
+def test_relays_queue_for_deferring_server_only_on_request(community, luz):
     configure(luz, "smtpd_milters=inet:127.0.0.1:11332")  # a dead rspamd
     assert offer_messages(community, 1)[0].startswith("4") and MARTA not in community.queue("ana")
     finding = check(community, "luz", CRITICAL, "mta_defers")
@@ -121,7 +121,7 @@ def test_a_filter_holds_all_mail(community, luz):
 
 
 @pytest.mark.remedy("mta_rejects_messages/refused")
-def test_a_filter_refuses_all_mail(community, luz):
+def test_filter_rejects_all_mail(community, luz):
     configure(luz, "header_checks=static:{REJECT broken rule}")
     assert all(reply[0] == "5" and "broken rule" in reply for reply in offer_messages(community, 4))
     finding = check(community, "luz", OK, "mta_rejects_messages/refused")
@@ -129,7 +129,7 @@ def test_a_filter_refuses_all_mail(community, luz):
 
 
 @pytest.mark.remedy("mta_queue_unknown")
-def test_the_queue_may_not_be_listed(community, luz):
+def test_queue_listing_denied(community, luz):
     configure(luz, "authorized_mailq_users=root")
     check(community, "luz", WARNING, "mta_queue_unknown")
     configure(luz, "authorized_mailq_users=root,meshd")
@@ -137,7 +137,7 @@ def test_the_queue_may_not_be_listed(community, luz):
 
 
 def move_to_a_small_disk(machine, server, size, *directories):
-    """Gives these directories of /var one file system of their own, at /var/small. `server` is a unit."""
+    """Moves these /var directories to a small file system at /var/small. `server` is a unit name."""
     units = f"{server} {UNITS}"
     machine.sh(f"systemctl stop {units}; mkdir /var/small; mount -t tmpfs -o size={size} small /var/small")
     for number, directory in enumerate(directories):
@@ -163,7 +163,7 @@ def test_var_is_full(community, luz):
 
 
 @pytest.mark.remedy("relay_mta_down/defers")
-def test_the_disk_of_a_relay_is_full(community):
+def test_relay_disk_full(community):
     rosa = community["rosa"]
     move_to_a_small_disk(rosa, RELAY, "400m", "/var/spool")
     rosa.sh("mount -o remount,size=8m /var/small")
@@ -175,7 +175,7 @@ def test_the_disk_of_a_relay_is_full(community):
 
 @pytest.fixture(scope="module")
 def teo(community):
-    """A relay in front of its own Postfix. That has the mailboxes of two domains, of which one is claimed."""
+    """A relay in front of a local Postfix that hosts two domains, only one of them added to meshd."""
     teo = community.join("teo", 23, "--public-address 203.0.113.23")
     community.host_domains("teo", TEO, SHOP)
     community.run("teo", f"meshctl domain add {TEO}")
@@ -187,13 +187,13 @@ def has_finding(community, code):
     return any(each["code"] == code for each in community.findings("teo"))
 
 
-def test_the_home_behind_the_relay_cannot_be_the_relay(teo):
+def test_setup_home_rejects_relay_port(teo):
     assert "belongs to the relay" in teo.sh("meshctl setup home localhost 25 --yes", check=False)
     assert "port 26 on this machine (Postfix)" in teo.sh("meshctl setup home localhost 26 --yes")
 
 
 @pytest.mark.remedy("domain_unclaimed")
-def test_a_domain_of_the_server_behind_the_relay_is_not_claimed(community, teo):
+def test_unclaimed_domain_behind_relay(community, teo):
     assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
     community.run("teo", fix_commands(community.wait_for_finding("teo", "domain_unclaimed")["remedy"])[0])
     community.mail.deliver(f"marta@{SHOP}")

@@ -20,7 +20,7 @@ def test_the_delegation_is_lost(community, operator):
 
 
 @pytest.mark.remedy("pool_down")
-def test_the_name_server_has_stopped(community, operator):
+def test_name_server_stopped(community, operator):
     community["ana"].sh("systemctl stop nsd")
     operator.repair("luz")
 
@@ -33,14 +33,14 @@ def test_the_name_server_stopped_before_meshd_started(community, operator):
 
 
 @pytest.mark.remedy("own_ns_down")
-def test_the_name_server_has_lost_its_configuration(community, operator):
+def test_name_server_config_missing(community, operator):
     community["ana"].sh(f"rm {NSD_CONF}; systemctl restart nsd")
     operator.repair("ana")
 
 
 @pytest.mark.remedy("ns_misleads/no_address")
-def test_the_name_server_has_a_zone_made_by_hand(community, operator):
-    """Its serial is a date, as is common, and so higher than meshd's, which is the time in seconds."""
+def test_name_server_serves_handwritten_zone(community, operator):
+    """The usual date-based serial is higher than meshd's, which is a Unix timestamp."""
     ana = community["ana"]
     zone = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA a b 2026122201 60 30 2419200 5\n@ NS a\na A {ana.public}\n"
     ana.write("/etc/nsd/by-hand", zone)
@@ -55,13 +55,13 @@ def test_the_pool_has_one_name_server(operator):
 
 
 @pytest.mark.remedy("own_ns_not_set_up")
-def test_the_delegation_has_lost_one_publisher(community, operator):
+def test_publisher_missing_from_delegation(community, operator):
     community.set_zone(POOL_PARENT, re.sub(".*rosa-.*", "", community.zones[POOL_PARENT]))
     operator.repair("rosa")
 
 
 @pytest.mark.remedy("ns_faulty/down")
-def test_one_of_two_name_servers_has_stopped(community, operator):
+def test_one_of_two_name_servers_stopped(community, operator):
     community["rosa"].sh("systemctl stop nsd")
     operator.repair("luz")
 
@@ -76,10 +76,10 @@ def test_a_name_server_no_longer_transfers_the_zone(community, operator):
 
 
 @pytest.mark.remedy("ns_faulty/abandoned", "friend_left")
-def test_a_publisher_has_left_and_is_still_delegated_to(community, operator):
-    """rosa follows doc/how-to/pool.md, but leaves her NS record."""
+def test_former_publisher_still_in_delegation(community, operator):
+    """rosa follows doc/how-to/pool.md but forgets to remove her NS record."""
     community.run("luz", "meshctl check")
-    community.run("rosa", "systemctl stop nsd")  # or it would go on serving the last zone, which has her
+    community.run("rosa", "systemctl stop nsd")  # NSD would keep serving a zone that lists her
     community.run("rosa", "meshctl config set publish no")  # until then she stays a relay
     leave(community, "rosa")
     community.run("rosa", f"systemctl stop meshd@{NET}")

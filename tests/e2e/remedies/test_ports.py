@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Other programs at the relay's ports, and a mail server at an unprivileged port.
+"""Port conflicts with the relay, and a mail server on an unprivileged port.
 
-ana and luz each have a relay in front of a Postfix, and both relays behind an MX that is set by hand.
+ana and luz each run a relay in front of Postfix. Their manually configured MX hosts point to both relays.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
 NAMES = ("ana", "luz")
 NOBODY = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups")
-# It shares no port, and refuses everybody.
+# Binds its port exclusively and rejects every client.
 SERVER = """
 import contextlib, os, socket, sys
 listener = socket.create_server((sys.argv[1], int(sys.argv[2])))
@@ -38,7 +38,7 @@ def other_program(machine, address, port, user=()):
     pid = wait_until("the other program listens", lambda: machine.sh(f"cat {pid_file} 2>&- || :"))
     yield
     machine.sh(f"kill {pid}; rm {pid_file}")
-    wait_until("it has ended", lambda: f"pid={pid}," not in machine.sh("ss -Hlntp"))
+    wait_until("the other program exits", lambda: f"pid={pid}," not in machine.sh("ss -Hlntp"))
 
 
 @pytest.fixture(scope="module")
@@ -105,12 +105,14 @@ def replies_for_ana(community):
 
 
 def send_to_ana(community, subject):
-    """luz's Postfix finds its own address behind ana's MX."""
+    """Sends from luz's Postfix, which finds that ana's MX resolves to its own address."""
     community["luz"].sh(f"echo 'Subject: {subject}' | sendmail -f marta@luz.example marta@ana.example")
-    wait_until("ana has it", lambda: any(subject in each.text for each in mailbox_messages(community["ana"])))
+    wait_until(
+        "mail arrives", lambda: any(subject in each.text for each in mailbox_messages(community["ana"]))
+    )
 
 
-def test_setup_goes_around_a_port_that_is_in_use(community):
+def test_setup_avoids_port_in_use(community):
     ana = community["ana"]
     with other_program(ana, "0.0.0.0", 27):
         assert "needs port 27" in ana.sh("meshctl setup relay --yes", check=False)
@@ -119,7 +121,7 @@ def test_setup_goes_around_a_port_that_is_in_use(community):
     assert ana.sh("meshctl config get home").split() == ["localhost", "28"]
 
 
-def test_setup_says_if_any_user_can_bind_the_ports(community, luz):
+def test_setup_warns_if_any_user_can_bind_ports(community, luz):
     warning = "ip_unprivileged_port_start is 25"
     luz.sh("sysctl -qw net.ipv4.ip_unprivileged_port_start=25")
     assert warning in luz.sh("meshctl setup relay --dry-run", check=False)
@@ -164,7 +166,7 @@ def test_the_printed_change_closes_the_high_port(community, luz):
     community.mail.deliver("marta@luz.example")
 
 
-def test_a_postfix_that_has_lost_its_way_to_friends_is_reported(community, luz):
+def test_reports_missing_best_mx_transport(community, luz):
     luz.sh("postconf -X best_mx_transport; postfix reload")
     remedy = check_for(community, "luz", "own_server_unsafe/mail_loop")["remedy"]
     output = luz.sh(f"{fix_commands(remedy)[0]} --yes", check=False)
@@ -172,7 +174,7 @@ def test_a_postfix_that_has_lost_its_way_to_friends_is_reported(community, luz):
     check_until_green(community)
 
 
-def test_a_server_that_was_first_at_port_25_gets_no_mail(community, luz):
+def test_server_that_bound_port_25_first_gets_no_mail(community, luz):
     def relay_answers():
         with contextlib.suppress(ConnectionRefusedError):  # the guard is waiting for the relay
             return replies_for_ana(community) == {"2"}
@@ -189,7 +191,7 @@ def test_a_server_that_was_first_at_port_25_gets_no_mail(community, luz):
     check_until_green(community)
 
 
-def test_a_nat_rule_that_leads_past_the_relay_is_reported(community, luz):
+def test_reports_dnat_rule_that_bypasses_relay(community, luz):
     rule = f"ip daddr {luz.public} tcp dport 25 dnat to {luz.public}:26"
     chains = (
         f"chain {hook} {{ type nat hook {hook} priority -100; {rule}; }}" for hook in ("prerouting", "output")
@@ -198,11 +200,11 @@ def test_a_nat_rule_that_leads_past_the_relay_is_reported(community, luz):
     finding = check_for(community, "luz", "relay_mta_down")
     assert finding["failure"] == "port-diverted"
     assert rule in luz.sh(re.search(r"Find the rule:\n  (.*)", finding["remedy"])[1])
-    luz.run("nft", "delete table ip other")  # as its port is 26 then, it has no effect
+    luz.run("nft", "delete table ip other")
     check_until_green(community)
 
 
-def test_source_nat_is_not_taken_for_such_a_rule(community, luz):
+def test_snat_is_not_reported_as_bypass(community, luz):
     chain = f"type nat hook postrouting priority 100; ip daddr {luz.public} tcp dport 25 snat to {luz.vpn}"
     luz.run("nft", f"table ip other {{ chain source {{ {chain}; }}; }}")
     luz.sh("meshctl check")

@@ -17,13 +17,13 @@ QUOTA = 3  # messages
 
 
 def set_content_filter(community, action):
-    """Has luz's MTA answer the end of each relayed message with this action; None removes the filter."""
+    """Makes luz's MTA apply this action at end of DATA. None removes the filter."""
     change = f"-e {END_OF_DATA}=check_client_access,static:{action}" if action else f"-X {END_OF_DATA}"
     community.run("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
 
 
 def queue_behind_filter(community, count, *relays):
-    """Has these relays queue messages while luz is away. Back again, her server defers them."""
+    """Queues messages on these relays while luz is offline. Her server defers them when she returns."""
 
     def is_deferred_by_luz():
         community["luz"].sh("meshctl check", check=False)
@@ -37,13 +37,13 @@ def queue_behind_filter(community, count, *relays):
 
 
 def use_up_quota(community, *relays):
-    queue_behind_filter(community, QUOTA, *relays)  # first: a message of the last test may be queued, too
+    queue_behind_filter(community, QUOTA, *relays)  # before the quota: earlier mail may be queued
     for relay in relays:
         community.configure(relay, "queue_quota", f"{QUOTA} 100")
 
 
 def find_and_remove_filter(community, finding):
-    """Types the remedy's command, which has to quote the server's deferral. During a retry it can't."""
+    """Repeats the remedy's command until it shows the deferral, which is absent during a retry."""
     community.wait_for_output("luz", fix_commands(finding.remedy)[0], "4.7.1")
     set_content_filter(community, None)
 
@@ -56,7 +56,7 @@ def default_quota_afterwards(community):
 
 
 @pytest.mark.remedy("mta_defers")
-def test_a_milter_has_stopped(community, operator):
+def test_milter_stopped(community, operator):
     luz = community["luz"]
     luz.sh("postconf -e smtpd_milters=inet:127.0.0.1:8891; systemctl reload postfix")
 
@@ -75,7 +75,7 @@ def test_a_milter_has_stopped(community, operator):
 
 
 @pytest.mark.remedy("messages_on_hold")
-def test_the_operator_of_a_relay_has_put_messages_on_hold(community, operator):
+def test_relay_operator_holds_messages(community, operator):
     with luz_offline(community):
         queue_at(community, "ana")
         community.run("ana", f"meshctl queue hold {LUZ}")
@@ -123,14 +123,14 @@ def test_a_relay_raises_a_friends_quota(community, operator, default_quota_after
 
 
 @pytest.mark.remedy("quota_used_up")
-def test_the_own_quota_is_used_up_at_one_relay(community, operator, default_quota_afterwards):
+def test_quota_exhausted_on_one_relay(community, operator, default_quota_afterwards):
     use_up_quota(community, "ana")
     operator.add_manual_step("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
     operator.repair("luz")
 
 
 @pytest.mark.remedy("quota_used_up")
-def test_the_own_quota_is_used_up_at_all_relays(community, operator, default_quota_afterwards):
+def test_quota_exhausted_on_all_relays(community, operator, default_quota_afterwards):
     use_up_quota(community, "ana", "rosa")
     operator.add_manual_step("quota_used_up", lambda finding: find_and_remove_filter(community, finding))
     operator.repair("luz")

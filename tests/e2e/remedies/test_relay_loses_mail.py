@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One of luz's two relays accepts mail that never arrives, which canaries do not always show."""
+"""One of luz's two relays accepts mail and loses it, which canaries do not always detect."""
 
 import pytest
 
@@ -14,13 +14,13 @@ pytestmark = [pytest.mark.sandbox(seconds=320), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("relay_withdrawn")
-def test_a_relay_discards_all_after_the_probe(community, operator):
+def test_relay_passes_probe_but_discards_mail(community, operator):
     edit_relay(community, "smtpd_data_restrictions = check_client_access static:DISCARD")
     expect_withdrawal(community, operator, "accepted", "250")
 
 
 def end_friendship(community, command):
-    """Has luz type `command`. rosa removes her too, as its output asks."""
+    """Runs `command` on luz. rosa then removes luz, as the output instructs."""
     community.run("luz", command)
     community.wait_for_relays("luz", ["ana"])
     community.run("rosa", "meshctl friend remove luz")
@@ -31,7 +31,7 @@ def block_outbound_port_25(machine):
     machine.run("nft", "add rule ip shut out oifname wan tcp dport 25 reject with tcp reset")
 
 
-def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(community):
+def test_tests_relays_over_vpn_when_port_25_is_blocked(community):
     end_friendship(community, "meshctl friend remove rosa")
     block_outbound_port_25(community["luz"])
     community.run("luz", "meshctl check")
@@ -41,7 +41,7 @@ def test_a_member_whose_port_25_is_shut_tests_its_relays_through_the_vpn(communi
 
 
 @pytest.mark.remedy("relay_fails")
-def test_both_relays_say_550_and_so_both_stay(community, operator):
+def test_keeps_relays_in_dns_when_all_reject(community, operator):
     def remove_rosa(finding):
         assert "550 5.7.1" in finding.text
         assert not any(relay_path(community, relay)["is_left_out"] for relay in ("ana", "rosa"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One of luz's two relays turns mail away. Half of her mail would bounce or wait, so it must leave DNS."""
+"""One of luz's two relays refuses mail. Unless it is withdrawn, half her mail bounces or is delayed."""
 
 import pytest
 
@@ -17,7 +17,7 @@ REFUSE_ALL = "check_client_access static:{550 5.7.1 Go away}"
 
 
 @pytest.mark.remedy("relay_withdrawn")
-def test_a_relay_refuses_all_after_the_probe(community, operator):
+def test_relay_passes_probe_but_rejects_mail(community, operator):
     def send_past_rosa():
         community.wait_for_relays("luz", ["ana"], RESOLVER)
         community.mail.deliver(*[f"marta@{LUZ}"] * 6)
@@ -26,7 +26,7 @@ def test_a_relay_refuses_all_after_the_probe(community, operator):
     expect_withdrawal(community, operator, "refused", "Go away", send_past_rosa)
 
 
-def test_a_new_relay_that_refuses_all_never_enters_dns(community):
+def test_never_publishes_new_relay_that_rejects_mail(community):
     """SPEC 11.6"""
     seen = set()
 
@@ -35,7 +35,7 @@ def test_a_new_relay_that_refuses_all_never_enters_dns(community):
         return relay_path(community, "rosa")["standing"] == "canaries_fail"
 
     def refuses():
-        """Until the reload has ended, an old smtpd could pass a canary."""
+        """An old smtpd could still accept a canary until the reload completes."""
         to = community["rosa"].public
         return "Go away" in smtp.rcpt(f"marta@{LUZ}", EXTERNAL_SENDER, to=to, machine=community.external)
 
@@ -50,8 +50,8 @@ def test_a_new_relay_that_refuses_all_never_enters_dns(community):
     community.wait_for_relays("luz", ["ana", "rosa"])
 
 
-def test_a_relay_whose_queue_is_stuck_leaves_dns(community):
-    """SPEC 11.5: live mail passes, but what the relay queues would never arrive."""
+def test_withdraws_relay_with_stuck_queue(community):
+    """SPEC 11.5: live mail gets through, but queued mail would never arrive."""
 
     def is_left_out():
         community["luz"].sh("meshctl check", check=False)
@@ -64,13 +64,13 @@ def test_a_relay_whose_queue_is_stuck_leaves_dns(community):
     wait_until("rosa is back", lambda: not is_left_out(), interval=5)
 
 
-def test_a_relay_that_says_it_is_draining_leaves_dns(community):
+def test_withdraws_draining_relay(community):
     def is_draining():
         path = relay_path(community, "rosa")
         assert path["standing"] == "draining", path
         return True
 
-    community.wait_for_relays("luz", ["ana", "rosa"])  # the last test may have had rosa withdrawn
+    community.wait_for_relays("luz", ["ana", "rosa"])  # the previous test may have withdrawn rosa
     community.configure("rosa", "drain", "yes")
     community.wait_for_relays("luz", ["ana"])
     wait_until("luz knows that rosa is draining", is_draining)
@@ -87,14 +87,14 @@ def test_a_relay_that_the_publisher_cannot_reach_is_not_in_dns(community):
     community["rosa"].run("nft", "add rule ip shut in iifname wan tcp dport 25 reject with tcp reset")
     community.run("luz", f"meshctl friend add --allow '{community.key_line('rosa')}'")
     wait_for_state(community, "rosa", "verified")  # canaries do not come from the Internet
-    community["ana"].sh("meshctl check")  # the publisher has reached rosa before, and probes her again
+    community["ana"].sh("meshctl check")  # replaces the earlier, successful probe of rosa
     community.wait_for_relays("luz", ["ana"])
     community.wait_until_mail_arrives("luz")
     assert not community.mail.bounces()
 
 
 @pytest.mark.remedy("doctor:port25_unreachable")
-def test_its_operator_is_sent_to_the_firewall(community, operator):
+def test_unreachable_relay_gets_firewall_advice(community, operator):
     def open_port_25(_):
         community["rosa"].run("nft", "delete table ip shut")
 

@@ -14,34 +14,34 @@ pytestmark = [pytest.mark.sandbox(seconds=260), pytest.mark.ordered]
 
 
 @pytest.mark.remedy("no_relay_offered")
-def test_no_friend_relays(community, operator):
+def test_no_friend_offers_relay(community, operator):
     leave_only_rosa(community)
     community.configure("rosa", "relay", "no")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("relay_wrong_host")
-def test_the_relay_has_the_public_address_of_another_mta(community, operator):
+def test_relay_address_points_to_another_mta(community, operator):
     def correct_address(finding):
         community.run("rosa", finding.command.replace("ADDRESS", community["rosa"].public))
         community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
     refuse = "postconf -e smtpd_relay_restrictions=permit_mynetworks,reject_unauth_destination"
-    community.external.sh(f"{refuse}; systemctl restart postfix")  # a 4xx would count as silence
+    community.external.sh(f"{refuse}; systemctl restart postfix")  # a 4xx counts as no response
     community.configure("rosa", "public_address", EXTERNAL)
     operator.add_manual_step("relay_wrong_host", correct_address)
     operator.repair("luz")
 
 
 @pytest.mark.remedy("relay_not_connected")
-def test_the_vpn_is_down_at_all_friends(community, operator):
+def test_all_friends_vpns_down(community, operator):
     for name in ("ana", "rosa"):
         community[name].sh(f"systemctl stop tinc@{NET}")
     operator.repair("luz")
 
 
 @pytest.mark.remedy("leaving")
-def test_a_relay_that_is_leaving_says_so_and_defers_new_mail(community):
+def test_leaving_relay_reports_state_and_defers_mail(community):
     def is_deferred():
         return (
             smtp.rcpt("marta@luz.example", to=community["rosa"].public, machine=community.external)[0] == "4"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What goes wrong while every server answers, and how operators hear of it: status, trace and alerts.
+"""How status, trace and alerts report problems to operators.
 
-Waits of minutes or days are skipped by setting the clock of a relay's meshd forward. Those tests come last.
+The last tests advance meshd's clock on a relay to skip waits of minutes or days.
 """
 
 import collections
@@ -102,14 +102,14 @@ def test_queued_mail_keeps_its_route_when_the_state_directory_is_lost(community)
     rosa.sh(f"systemctl start meshd@{NET}")
 
 
-def test_a_relay_that_has_lost_its_state_directory_heals_when_meshd_starts(community):
+def test_meshd_recreates_lost_relay_state_directory(community):
     rosa = community["rosa"]
     rosa.sh(f"systemctl stop meshd@{NET}; rm -r /var/lib/meshd/{NET}; systemctl reload {RELAY}")
 
     def is_deferred():
         return smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("4")
 
-    wait_until("the relay misses its tables", is_deferred, interval=1)
+    wait_until("the relay defers mail for lack of tables", is_deferred, interval=1)
     rosa.sh(f"systemctl start meshd@{NET}")
     send_through(community, "rosa")
     assert "No changes are needed" in rosa.sh("meshctl setup relay --dry-run")
@@ -127,8 +127,8 @@ def test_a_new_alert_address_is_tested_and_a_failure_shows_in_status(community):
     wait_until("the warning ends", lambda: "alert_not_sent" not in warnings(), SECONDS, interval=1)
 
 
-def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(community):
-    """rosa's relay is down, so the mail goes straight to the MX. The command fails at its first call."""
+def test_problem_at_startup_alerts_and_resolves_once(community):
+    """rosa's relay is down, so the alert goes directly to the MX. The alert command fails on first use."""
     rosa = community["rosa"]
     community.configure("rosa", "alert_to", EXTERNAL_SENDER)
     rosa.sh(f"systemctl stop {RELAY}")
@@ -150,7 +150,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     clock.restart_meshd()
     community.wait_for_finding("rosa", "relay_mta_down")
     rosa.sh(f"systemctl start {RELAY}; meshctl check")
-    wait_for_state(community, "rosa", "verified")  # or luz's verdict on the canaries would become an alert
+    wait_for_state(community, "rosa", "verified")  # otherwise luz's failed canaries would raise an alert
     clock.skip_until(
         "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )
@@ -162,7 +162,7 @@ def test_a_fault_that_is_there_at_the_start_is_alerted_once_and_so_is_its_end(co
     rosa.sh(f"systemctl restart meshd@{NET}")
 
 
-def test_one_relay_writes_for_a_dead_home_and_again_before_mail_bounces(community):
+def test_one_relay_sends_outage_notice_and_expiry_warning(community):
     community.configure("luz", "alert_to", EXTERNAL_SENDER)
     for name in ("ana", "rosa"):
         community.wait_for_output(name, "meshctl log", "alert address changed member=luz")

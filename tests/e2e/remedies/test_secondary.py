@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Remedies for a secondary name server of the pool that no member runs."""
+"""Remedies for a third-party secondary name server for the pool."""
 
 import re
 
@@ -15,7 +15,7 @@ SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/
 
 @pytest.mark.remedy("ns_stale")
 def test_a_secondary_no_longer_transfers_the_zone(community, operator):
-    """It runs on the external sender's machine, behind ana's NSD. This is reported after three minutes."""
+    """The secondary transfers from ana's NSD. A stale zone is reported after three minutes."""
     ana, secondary = community["ana"], community.external
 
     def allow_transfers(_):
@@ -35,7 +35,7 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
 
 
 @pytest.mark.remedy("ns_misleads")
-def test_a_secondary_gives_a_foreign_address(community, operator):
+def test_secondary_returns_unknown_address(community, operator):
     secondary, mx = community.external, community.mx("luz")
     address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
     zone = re.sub(address_record, r"\g<1>203.0.113.66", dump_pool(community["ana"]), flags=re.M)

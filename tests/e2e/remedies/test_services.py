@@ -17,7 +17,7 @@ pytestmark = pytest.mark.sandbox(seconds=380)
 
 
 @pytest.mark.remedy("mta_down")
-def test_the_mta_has_stopped(community, operator):
+def test_mta_stopped(community, operator):
     community["luz"].sh("systemctl stop postfix")
     operator.repair("luz")
 
@@ -47,7 +47,7 @@ def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(communi
 
 
 @pytest.mark.remedy("listen_failed", "doctor:port_in_use")
-def test_another_program_has_the_port(community, operator):
+def test_meshd_port_in_use(community, operator):
     luz = community["luz"]
     listen = f"import socket, time; server = socket.create_server(('{luz.vpn}', 10655)); time.sleep(9999)"
     luz.sh(f'systemctl stop meshd@{NET}; setsid /usr/bin/python3 -c "{listen}" </dev/null >/dev/null 2>&1 &')
@@ -86,7 +86,7 @@ def test_a_firewall_redirects_the_ingress_port_to_the_mta(community, operator):
 
 
 @pytest.mark.remedy("mta_no_postmaster")
-def test_the_mta_refuses_postmaster(community, operator):
+def test_mta_rejects_postmaster(community, operator):
     luz = community["luz"]
     luz.sh("sed -i.before /^postmaster/d /etc/postfix/boxes; systemctl restart postfix")
     restore = "mv /etc/postfix/boxes.before /etc/postfix/boxes; systemctl restart postfix"
@@ -96,7 +96,7 @@ def test_the_mta_refuses_postmaster(community, operator):
 
 @pytest.mark.remedy("config_invalid")
 def test_meshd_cannot_read_a_file(community, operator):
-    """It goes on with the last good copy, also after a restart."""
+    """meshd keeps using the last good copy, even after a restart."""
     friends = f"/etc/meshd/{NET}/friends"
     community["luz"].sh(f"chown root:root {friends}; chmod 600 {friends}; systemctl restart meshd@{NET}")
     community.wait_until_mail_arrives("luz")
