@@ -95,6 +95,6 @@ def test_rules_and_dashboard_use_only_metrics_that_exist(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) <= metric_names(site.request("/metrics").text)
 
 
-@pytest.mark.parametrize("file", ["reference/metrics.md", "es/how-to/monitoring.md"])
+@pytest.mark.parametrize("file", ["reference/metrics.md", "es/reference/metrics.md"])
 def test_the_manual_lists_exactly_the_metrics(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) == metric_names(site.request("/metrics").text)
