@@ -1,9 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The documents' links lead to files and headings that exist, and their translations have the same steps."""
+"""Checks the documents' links, translations and quoted messages."""
 
+import ast
 import re
 
+import pytest
+
 from tests.support.build import SOURCE
+
+ENGLISH_ONLY = ("demo.md", "reference/performance.md")
+PAGES = sorted(
+    str(path.relative_to(SOURCE / "doc"))
+    for folder in ("doc", "doc/how-to", "doc/reference")
+    for path in (SOURCE / folder).glob("*.md")
+)
+TRANSLATIONS = [("README.md", "README.es.md")] + [
+    (f"doc/{page}", f"doc/es/{page}") for page in PAGES if page not in ENGLISH_ONLY
+]
+
+
+def read(name):
+    return (SOURCE / name).read_text("utf-8")
 
 
 def anchors_of(path):
@@ -21,11 +38,29 @@ def test_no_link_is_broken():
     assert not broken
 
 
-def test_the_spanish_pages_have_the_commands_that_the_tests_type():
-    def commands(name):
-        return re.findall(r"^```console\n(.*?)^```", (SOURCE / name).read_text("utf-8"), re.M | re.S)
+def test_the_index_links_to_every_page():
+    assert [page for page in PAGES if f"]({page})" not in read("doc/README.md")] == ["README.md"]
 
-    names = ("pool", "mail-clients", "replace-vps")
-    guides = [(f"doc/how-to/{name}.md", f"doc/es/how-to/{name}.md") for name in names]
-    for english, spanish in (("README.md", "README.es.md"), *guides):
-        assert commands(english) and commands(spanish) == commands(english)
+
+@pytest.mark.parametrize("english, spanish", TRANSLATIONS)
+def test_the_translation_has_the_same_outline_and_commands(english, spanish):
+    pattern = re.compile(r"^#+ |^```console\n.*?^```", re.M | re.S)
+    assert pattern.findall(read(spanish)) == pattern.findall(read(english))
+
+
+def test_the_quick_start_matches_the_tested_guide():
+    pattern = re.compile(r"^(?:vps|home)# meshctl .*", re.M)
+    commands = pattern.findall(read("README.md"))
+    assert commands and commands == pattern.findall(read("doc/getting-started.md"))
+
+
+@pytest.mark.parametrize("folder, keyword", [("doc", "msgid"), ("doc/es", "msgstr")])
+def test_errors_quoted_in_troubleshooting_exist(folder, keyword):
+    """Block quotes are our messages, with "..." for the variable parts. Other programs' are code blocks."""
+    entries = re.findall(rf'^{keyword}\S* ((?:".*"\n)+)', read("po/es.po"), re.M)
+    messages = [" ".join(ast.literal_eval(f"({entry})").split()) for entry in entries]
+    quotes = re.findall(r"^> (.+)", read(f"{folder}/troubleshooting.md"), re.M)
+    assert quotes
+    for quote in quotes:
+        pattern = ".+".join(map(re.escape, quote.split("...")))
+        assert any(re.search(pattern, message) for message in messages), quote
