@@ -28,10 +28,33 @@ from tests.support.golden import assert_golden, changed_lines
 
 SCREENS = Path(__file__).parent / "screens"
 LANGUAGES = ["en", "es"]
+SEVERITIES = dict(
+    re.findall(
+        r"^FINDING\(\w+, (\w+), \w+, (\w+)", (SOURCE / "proto/health/findings.def").read_text("utf-8"), re.M
+    )
+)
+# A status with any of these fields is also rendered by `why`, which shows the details.
+DETAIL_FIELDS = {"publishers", "listings", "exit", "outbound", "signed_pools", "pool"}
+
+
+def add_needs_action(value):
+    """Sets this flag in a finding, as meshd would."""
+    severity = SEVERITIES.get(value.get("code"))
+    return {"needs_action": severity in ("ACTION", "FAILING"), **value} if severity else value
 
 
 def load(name):
-    return json.loads((SCREENS / f"{name}.json").read_text(encoding="utf-8"))
+    text = (SCREENS / f"{name}.json").read_text(encoding="utf-8")
+    return json.loads(text, object_hook=None if name == "facts" else add_needs_action)
+
+
+def views():
+    """Yields the title, the command and meshd's response for each screen in views.json."""
+    for title, view in load("views").items():
+        result = view["result"] if "result" in view else {**load("status"), **view["status"]}
+        yield title, view["command"], result
+        if view["command"] == "status" and not DETAIL_FIELDS.isdisjoint(view["status"]):
+            yield title.replace("status", "why", 1), "why", result
 
 
 def status_with(finding):
@@ -43,7 +66,7 @@ def status_with(finding):
     domain.update(state="broken", diagnosis=finding)
     for stage in domain["stages"]:
         stage["state"] = "broken" if stage["stage"] == finding["stage"] else "verified"
-    return {**status, "state": "failing", "cause": finding}
+    return {**status, "state": "failing" if finding["needs_action"] else "untested", "cause": finding}
 
 
 @pytest.fixture
@@ -71,10 +94,7 @@ def test_findings(render, language):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_views(render, language):
-    screens = []
-    for title, view in load("views").items():
-        result = view["result"] if "result" in view else {**load("status"), **view["status"]}
-        screens.append((title, render(view["command"], result, language)))
+    screens = [(title, render(command, result, language)) for title, command, result in views()]
     assert_golden(SCREENS / f"views.{language}.txt", screens)
 
 
@@ -180,9 +200,8 @@ def test_no_field_of_a_screen_gets_into_a_command_or_begins_a_line(render):
         return f"{value};EVIL\nEVIL" if isinstance(value, str) else value
 
     codes = {"code", "detail", "state", "status", "stage", "step", "route_state"}
-    for view in load("views").values():
-        result = view["result"] if "result" in view else {**load("status"), **view["status"]}
-        screen = render(view["command"], injected(result))
+    for _, command, result in views():
+        screen = render(command, injected(result))
         assert not re.search(r"(meshctl|systemctl) .*EVIL|;EVIL\nEVIL", screen), screen
 
 

@@ -127,7 +127,7 @@ def test_events_reach_the_journal(debian):
 
 def test_group_meshd_may_query_but_not_configure(debian):
     debian.sh("useradd -m pepe; usermod -aG meshd pepe")
-    assert "ana is not set up yet" in debian.sh("su - pepe -c 'meshctl status'")
+    assert '"name":"ana"' in debian.sh("su - pepe -c 'meshctl --json status'")
     assert "as root" in debian.sh("su - pepe -c 'meshctl domain add ana.example'", check=False)
     assert debian.sh("su - pepe -c 'find /etc/meshd/libre/key /etc/meshd/libre/*.pem -readable'") == ""
     assert "meshd group" in debian.sh("su - nobody -s /bin/sh -c 'meshctl status'", check=False)
