@@ -34,7 +34,14 @@ SAMPLES = {
     "{as}": "",
 }
 # The same for a %s, by the words before it.
-FORMAT_SAMPLES = {"setup": "relay", "set": "pool", "add": "pool", "unset": "pool", "home localhost": "26"}
+FORMAT_SAMPLES = {
+    "setup": "relay",
+    "set": "pool",
+    "add": "pool",
+    "unset": "pool",
+    "home localhost": "26",
+    "ingress_port": "2600",
+}
 
 
 def catalogue_texts():
@@ -141,7 +148,7 @@ def test_each_command_that_a_document_mentions_exists(refusals):
     [
         "meshctl chek",
         "meshctl doctor --sts",
-        "meshctl why",
+        "meshctl trace",
         "meshctl setup relays",
         "meshctl service restart ingress realy",
         "meshctl config set public_adress ADDRESS",
