@@ -4,7 +4,7 @@
 Examples, as root:
 
     pytest tests/e2e/test_vpn.py                 one module
-    pytest tests/e2e -k domain_moves             one test, after the steps that it builds on
+    pytest tests/e2e -k domain_moves             one test, plus the earlier steps it depends on
     pytest tests/mta --jobs=4 --build=build/x    four sandboxes at a time, with another build
 """
 

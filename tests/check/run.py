@@ -110,7 +110,7 @@ class Check:
         options = ("--no-rebuild", "--print-errorlogs", f"--logbase={stage}", "--timeout-multiplier=5")
         self.run(stage, "meson", "test", "-C", directory, *options, *selection)
         if not record.exists() or not record.read_text():
-            self.count(f"{stage}: no test has run, see {OUTPUT}/{stage}.log", False)
+            self.count(f"{stage}: no tests ran, see {OUTPUT}/{stage}.log", False)
             return
         for program in map(json.loads, record.read_text().splitlines()):
             title = f"{stage}: {program['name'].rpartition(':')[2].strip()}"
@@ -141,7 +141,7 @@ class Check:
             self.count(f"{title}: {case.get('name')}{''.join(map(describe, problems))}", not problems)
             has_problems |= bool(problems)
         if not is_ok and not has_problems:
-            self.count(f"{stage}: pytest has failed, see {OUTPUT}/{stage}.log", False)
+            self.count(f"{stage}: pytest failed, see {OUTPUT}/{stage}.log", False)
 
     def write_durations(self):
         """Records the wall-clock time of each stage, then of each test program, module or class."""
@@ -219,14 +219,14 @@ def print_left_out(changed, c_tests, modules):
     marked = [name for name in modules if re.search(r"mark\.(sandbox|slow|package)", Path(name).read_text())]
     if len(marked) > 3:
         marked = sorted({"/".join(Path(name).parts[:2]) for name in marked})
-    print("\nLeft out; sudo dev/check --all runs them:")
+    print("\nNot run (use sudo dev/check --all):")
     if touched.c_sources(changed):
         print("  the build with sanitizers")
     if any(file.startswith(("proto/", "store/")) for file in changed):
-        print("  tests of meshctl, which links a part of proto/ and store/; dev/check --unit has them too")
+        print("  the tests for meshctl, which links parts of proto/ and store/ (also in dev/check --unit)")
     if c_tests:
         print(" ", *c_tests)
-    print("  all tests with servers, and the slow ones" + (". The nearest:" if marked else ""))
+    print("  all tests with servers, and the slow ones" + (". Most relevant:" if marked else ""))
     if marked:
         print(f"    sudo pytest --build={GCC} --jobs={PARALLEL_SANDBOXES}", *marked)
 
@@ -259,10 +259,10 @@ def parse_arguments():
     parser.add_argument("--since", metavar="REV", help=f"base revision for --changed ({changes.SINCE_HELP})")
     arguments = parser.parse_args()
     if arguments.since and arguments.changed != []:
-        parser.error("--since goes with --changed, without files. Type: dev/check --changed --since REV")
+        parser.error("--since requires --changed with no files. Run: dev/check --changed --since REV")
     for file in map(Path, arguments.changed or ()):
         if not file.is_file() or not file.resolve().is_relative_to(SOURCE):
-            parser.error(f"{file} is not a file of this project")
+            parser.error(f"{file} is not a file in this project")
     return arguments
 
 

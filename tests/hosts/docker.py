@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Docker on a test machine: Debian's daemon, or an imitation that needs none.
+"""Docker on a test machine: either Debian's daemon or a daemonless fake.
 
-Either gives a container its network, and publishes its port 25. Neither runs the mail server: that has
-its files in a Machine of its own, and joins the container's network. So traits can configure it in one way.
+Both only create the container's network and publish its port 25. The mail server is a separate Machine that
+joins this network, so traits can configure it the same way in either case.
 """
 
 import json
@@ -17,7 +17,7 @@ from tests.support.sandbox import wait_until
 GATEWAY, ADDRESS, SUBNET = "172.17.0.1", "172.17.0.2", "172.17.0.0/16"
 NAME = "mail"
 
-# The rules with which dockerd 20.10 starts.
+# The rules that dockerd 20.10 installs at startup.
 _RULES = f"""iptables -t nat -N DOCKER
 iptables -t nat -A PREROUTING -m addrtype --dst-type LOCAL -j DOCKER
 iptables -t nat -A OUTPUT $1 -m addrtype --dst-type LOCAL -j DOCKER
@@ -32,7 +32,7 @@ _CLIENT = """#!/bin/sh
 case $* in
 'ps -q') jq -r '.[].Id' /run/docker-container.json ;;
 'inspect 0123456789ab') cat /run/docker-container.json ;;
-*) echo "The imitation of docker does not implement: $*" >&2 && exit 64 ;;
+*) echo "The fake docker does not implement: $*" >&2 && exit 64 ;;
 esac
 """
 _DAEMON = """echo 0 >{group}/cgroup.procs
@@ -59,9 +59,9 @@ def _bindings(mappings):
 
 
 class FakeDocker:
-    """Has Docker's firewall rules, and its real docker-proxy.
+    """Uses Docker's firewall rules and the real docker-proxy, without the daemon.
 
-    `uses_proxy` and `uses_iptables` are the daemon's settings userland-proxy and iptables.
+    `uses_proxy` and `uses_iptables` correspond to the daemon's userland-proxy and iptables settings.
     """
 
     def __init__(self, machine, image, uses_proxy=True, uses_iptables=True):
@@ -92,7 +92,7 @@ class FakeDocker:
             self._add_rules()
 
     def run(self, mappings):
-        """Starts the container anew, with these arguments of -p. Returns the id of a process in it."""
+        """Recreates the container with these -p mappings. Returns the PID of a process inside it."""
         machine = self._machine
         self.stop()
         holder = subprocess.Popen(["unshare", "--net", "sleep", "infinity"], cwd="/")
@@ -137,7 +137,7 @@ class FakeDocker:
         self._machine.sh("ip link delete veth0; iptables -t nat -F DOCKER; iptables -F DOCKER", check=False)
 
     def shut_down(self):
-        """Nothing of it outlives the sandbox."""
+        """The fake needs no cleanup."""
 
 
 class RealDocker:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host under test, in a World with one friend. This is what traits work on.
+"""The host that traits modify, in a World with one friend.
 
-luz  has the traits, and a mail server for luz.example
-ana  has a tidy machine. She relays in front of her Postfix, and has invited luz
+luz  the host under test, with a mail server for luz.example
+ana  a clean install with a relay in front of Postfix; she invites luz
 """
 
 import itertools
@@ -30,25 +30,25 @@ INIT = f"meshctl --net {NET} init --yes --test-networks '{PUBLIC_NETWORK} {PUBLI
 
 
 class Host:
-    """luz's machine. It is tidy until traits are applied, and has no mail server."""
+    """luz's machine: a clean install with no mail server until traits are applied."""
 
     def __init__(self, build, has_dockerd):
         self.world = world = Community(build, vpn="none")
         self._docker_class = docker.RealDocker if has_dockerd else docker.FakeDocker
         self.friend = world.add_machine("ana", 11, "none")
         self.machine = world.add_machine("luz", 12, "none")
-        self.machine.sh(f"ip route add default via {REGISTRAR}")  # which forwards nothing
+        self.machine.sh(f"ip route add default via {REGISTRAR}")  # a gateway that does not forward
         self.server = self.router = None
-        self.addresses = [self.machine.public]  # at which the Internet can try the machine
-        self.is_reachable = True  # at port 25, from the Internet
-        self.shell_profile = ""  # commands that run before each that the operator types
-        self.manual_steps = {}  # pattern for advice that cannot be typed: the function that follows it
+        self.addresses = [self.machine.public]  # all public addresses
+        self.is_reachable = True  # on port 25, from the Internet
+        self.shell_profile = ""  # runs before each of the operator's commands
+        self.manual_steps = {}  # regex matching printed advice: function that carries it out
         self.records = [
             (DOMAIN, "MX", f"10 mail.{DOMAIN}."),
             (f"mail.{DOMAIN}", "A", self.machine.public),
             (DOMAIN, "TXT", f'"v=spf1 ip4:{self.machine.public} -all"'),
         ]
-        self.dns_provider = lambda records: records  # returns the records that it serves for those entered
+        self.dns_provider = lambda records: records  # maps the records entered to the records served
         self._clients, self._listed = itertools.count(128), itertools.count(192)
         world.zones[
             "outside.example"
@@ -70,7 +70,7 @@ class Host:
         self.server = servers.Container(self.machine, DOMAIN, engine, list(mappings))
 
     def add_ipv6(self):
-        """Gives the machine a public IPv6 address, which DNS doesn't name."""
+        """Adds a public IPv6 address with no AAAA record."""
         if PUBLIC6 not in self.addresses:
             add_address(self.machine, "wan", PUBLIC6)
             add_address(self.world.external, "wan", EXTERNAL6)
@@ -81,13 +81,13 @@ class Host:
         self.world.set_zone(DOMAIN, "".join(lines))
 
     def new_client_address(self, is_listed=False):
-        """Returns an address of the external machine that no server has seen, and so none has banned."""
+        """Adds and returns an unused address on the external machine, so no server has banned it."""
         address = f"203.0.113.{next(self._listed if is_listed else self._clients)}"
         add_address(self.world.external, "wan", address)
         return address
 
     def is_open(self, address, port, machine=None):
-        """Returns whether the external machine, or `machine`, gets a connection there."""
+        """Returns whether `machine` (default: the external one) can connect to this port."""
         try:
             with (machine or self.world.external).network():
                 socket.create_connection((address, port), CONNECT_SECONDS).close()
@@ -96,7 +96,7 @@ class Host:
         return True
 
     def offer(self, relay, recipient, source=None, subject="x", body="x", port=25):
-        """Offers a message from outside at the address `relay`. Returns the deciding reply."""
+        """Submits a message from outside to the address `relay`. Returns the decisive reply."""
         try:
             with smtp.Session(relay, source, port, self.world.external) as session:
                 if not session.greeting.startswith("2"):
@@ -109,7 +109,7 @@ class Host:
             return f"421 {error}"
 
     def open_relays(self):
-        """Returns the addresses of the machine at which a stranger can send mail to a third party."""
+        """Returns the machine's addresses that act as an open relay."""
 
         def relays(address, port):
             source = None if ":" in address else self.new_client_address()
@@ -127,13 +127,13 @@ class Host:
     # --- for the oracle ---
 
     def start(self):
-        """Starts both mail servers, and takes ana through the README's steps up to her invitation."""
+        """Starts both mail servers and sets up ana, ready to invite luz."""
         world, ana = self.world, self.friend
         self.server.start()
         self.publish_zone()
         self.machine.install(world.build)
         ana.install(world.build)
-        ana.sh("mount -t proc -o hidepid=2 proc /proc")  # all machines share one list of processes
+        ana.sh("mount -t proc -o hidepid=2 proc /proc")  # all machines share one PID namespace
         world.host_domains("ana", FRIENDS_DOMAIN)
         ana.sh(f"{INIT} --name ana --vpn tinc --public-address {ana.public}")
         ana.sh(f"meshctl domain add {FRIENDS_DOMAIN}")

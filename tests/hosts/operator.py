@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""luz, who types the README's first steps, and then literally what meshctl prints. She reads:
+"""A simulated operator who runs the getting-started steps, then exactly what meshctl prints:
 
-      COMMAND                  on a line that is indented by two spaces
-    NAME. A|MX VALUE           a record to enter at her DNS provider
-    If ...                     this line and the later ones, only if the earlier ones gave her nothing to do
-    To roll back instead ...   nothing from here on: she wants to go on
+    COMMAND                    an indented command to run
+    NAME. A|MX VALUE           a DNS record to publish
+    If ...                     this and later lines apply only if no action has been taken yet
+    To roll back instead ...   everything from here on is ignored
 
-A change to a server that is no command is made by servers.py, and any other such advice by Host.manual_steps.
+servers.py applies mail server changes that are described in prose. Host.manual_steps handles other advice.
 """
 
 import re
@@ -19,9 +19,9 @@ from tests.support.sandbox import wait_until
 
 SETUP_ROUNDS_MAX = 6
 CHECK_PAUSE_SECONDS = 9
-GRACE_SECONDS = 25  # a finding that ends by itself within this time is not acted on
+GRACE_SECONDS = 25  # findings that clear within this time are ignored
 
-# The README announces these: the records of step 4, and that there is no pool yet.
+# Normal during setup: the DNS records are not published yet, and there is no pool.
 _EXPECTED = {"mx_absent", "mx_elsewhere", "mx_addresses_wrong/missing"}
 _TOLERATED = {"single_name_server"}
 
@@ -36,25 +36,25 @@ def _is_expected(finding):
 
 
 class Refused(Exception):
-    """A command has failed, and has printed nothing that the operator can do."""
+    """A command failed without printing anything the operator can act on."""
 
 
 class Operator:
     def __init__(self, host):
         self._host, self._world = host, host.world
-        self.read = ""  # all that meshctl has told her
-        self.codes = set()  # of the findings that she has acted on
-        self.remedies = []  # what she has done beyond the README's steps
+        self.read = ""  # all meshctl output so far
+        self.codes = set()  # codes of the findings acted on
+        self.remedies = []  # actions taken beyond the documented steps
 
     def run(self, line):
-        """Returns whether the command has succeeded, and its output."""
+        """Runs a command line. Returns (success, output)."""
         script = f"{self._host.shell_profile}\n{with_yes_flag(line)}\necho $?"
         output, _, status = self._host.machine.run("sh", "-c", script).rstrip("\n").rpartition("\n")
         print(f"luz# {line}\n{output}")
         self.read += f"{output}\n"
         return status == "0", output
 
-    # --- the README's steps ---
+    # --- the documented steps ---
 
     def follow_setup_guide(self):
         """Steps 2 to 4. Raises Refused."""
@@ -80,11 +80,11 @@ class Operator:
             if self._host.is_reachable and not was_open and not self._is_port_25_open():
                 assert (
                     "25" in output.partition("\n")[0]
-                ), f"port 25 is closed, and it is not said first: {output}"
+                ), f"the first line does not report that port 25 is closed: {output}"
             if output in outputs or not self._follow(output, skip=line):
                 raise Refused(output)
             outputs.append(output)
-        raise AssertionError(f"`{line}` has failed {SETUP_ROUNDS_MAX} times")
+        raise AssertionError(f"`{line}` failed {SETUP_ROUNDS_MAX} times")
 
     def _is_port_25_open(self):
         return self._host.is_open(self._host.machine.public, 25)
@@ -97,11 +97,11 @@ class Operator:
             return [each for each in findings if _TOLERATED.isdisjoint(finding_names(each))]
 
         if of(as_root=False):
-            return of(as_root=True)  # only root sees all remedies, and that is expensive
+            return of(as_root=True)  # slow, but only root sees all remedies
         return [each for each in self._world.status("luz", as_root=True)["facts"] if each["needs_action"]]
 
     def fix_until_healthy(self):
-        """Follows the remedies of `status` until it has none, and says that mail arrives."""
+        """Follows the remedies in `status` until none remain and mail is arriving."""
         first_seen, followed = {}, set()
 
         def is_due(finding):
@@ -134,7 +134,7 @@ class Operator:
     # --- following advice ---
 
     def _follow(self, text, cause="", skip=None):
-        """Does what the text says, except for typing `but`. Returns whether there was anything to do."""
+        """Follows the text's instructions, except the command `skip`. Returns whether it took action."""
         text = text.partition("To roll back instead")[0]
         has_acted = self._run_manual_steps(" ".join(f"{cause} {text}".split()))
         for part in re.split(r"^(?=If )", text, flags=re.M):
@@ -176,10 +176,10 @@ class Operator:
         has_succeeded, output = self.run(command)
         is_report = re.search(r"meshctl (check|status|doctor)$", command)
         if not has_succeeded and not is_report:
-            raise RuntimeError(f"the printed command `{command}` has failed: {output}")
+            raise RuntimeError(f"the printed command `{command}` failed: {output}")
 
     def _enter_records(self, text):
-        """The printed addresses of a name replace those that it has."""
+        """Publishes the printed records. Except for MX, they replace those of the same name and type."""
         host = self._host
         printed = re.findall(r"^ *(\S+)\. (A|AAAA|MX|TXT) (.*)$", text, re.M)
         replaced = {(owner, kind) for owner, kind, _ in printed if kind != "MX"}

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What has to hold when an operator takes the README's first steps, on any host. One of three:
+"""Checks the result of the getting-started steps. Every host must reach one of three outcomes:
 
-1. Mail arrives, nothing is worse than before, and `status` is green.
-2. The product names the cause, and its remedy, typed literally, leads to 1. A trait has to allow that.
-3. Setup refuses before anything has changed. A trait has to allow that too.
+1. Mail arrives, nothing has regressed, and `status` is healthy.
+2. meshctl reports the cause, and running its remedy verbatim leads to 1. A trait must allow this.
+3. Setup stops before changing anything. A trait must allow this too.
 
-"Nothing is worse" compares what senders see at port 25 before and after, at both relays; whether the
-server's own mail leaves, also for the friend; and where a stranger can relay.
+The regression checks cover what senders see on port 25 of both relays, outbound mail (including mail to the
+friend), and open relaying.
 """
 
 import contextlib
@@ -24,7 +24,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, mailbox_messages
 
 MARTA = f"marta@{DOMAIN}"
 RETRY_SECONDS = 90  # for greylisting
-LARGE_BODY = ("x" * 76 + "\r\n") * 1000  # fills packets
+LARGE_BODY = ("x" * 76 + "\r\n") * 1000  # forces full-size packets
 
 _subjects = (f"test {number}" for number in itertools.count(1))
 
@@ -39,7 +39,7 @@ def _received(machine, subject):
 
 
 def _verdict(host, relay, recipient, source, **message):
-    """Tries again after 4xx, as a sender does. Returns the final reply."""
+    """Retries after each 4xx, like an MTA. Returns the final reply."""
 
     def final_reply():
         reply = host.offer(relay, recipient, source, **message)
@@ -50,10 +50,10 @@ def _verdict(host, relay, recipient, source, **message):
 
 
 def senders_view(host, relay):
-    """Returns how mail for luz fares at port 25 of this address."""
+    """Returns how port 25 on this address treats mail for luz."""
     subject = next(_subjects)
     reply = _verdict(host, relay, MARTA, EXTERNAL, subject=subject, body=LARGE_BODY)
-    assert reply.startswith("2"), f"honest mail at {relay}: {reply}"
+    assert reply.startswith("2"), f"{relay} rejected legitimate mail: {reply}"
     text = _received(host.server.machine, subject)
     return {
         "the server sees the client": f"[{EXTERNAL}]" in re.search(r"^Received: .*", text, re.M)[0],
@@ -78,7 +78,7 @@ def send_outbound(host, recipient, receiver):
 
 @contextlib.contextmanager
 def _friend_closed_to(host):
-    """Within the block luz's server reaches ana only through its own relay, as if she had no other."""
+    """Blocks luz from ana's port 25 temporarily, forcing mail for ana through luz's relay."""
     chain = (
         "chain input { type filter hook input priority 0; ip saddr %s tcp dport 25 reject with tcp reset; }"
     )
@@ -97,7 +97,7 @@ class Oracle:
         self._host = host
         sandbox.on_failure(lambda: host.server.machine.sh("tail -n 30 /var/log/mail.log", check=False))
         wait_until(
-            "the server takes mail", lambda: host.is_open("127.0.0.1", SUBMISSION_PORT, host.server.machine)
+            "the server is up", lambda: host.is_open("127.0.0.1", SUBMISSION_PORT, host.server.machine)
         )
         self._view = senders_view(host, host.machine.public) if host.is_reachable else {}
         self._open_relays = host.open_relays()
@@ -120,12 +120,12 @@ class Oracle:
         send_outbound(host, f"marta@{FRIENDS_DOMAIN}", host.friend)
         if host.is_reachable:
             self._check_relay()
-        world.registrar.sh("systemctl restart unbound")  # forgets the old records
+        world.registrar.sh("systemctl restart unbound")  # flushes the cached records
         self._deliver_by_dns()
         assert not world.quarantine("luz") and not world.quarantine("ana")
 
     def _check_relay(self):
-        """luz relays for ana: for strangers, and for her own server."""
+        """Checks that luz relays mail to ana from both external senders and luz's mail server."""
         host, world = self._host, self._host.world
 
         def friend_is_green():
@@ -153,7 +153,7 @@ def _advance(events):
 
 
 def try_host(build, traits, has_dockerd=False):
-    """Makes a host with these traits, in the order of their table, and judges it."""
+    """Builds and checks a host with these traits, which must be in TRAITS order."""
     host = Host(build, has_dockerd)
     try:
         events = []
@@ -175,7 +175,7 @@ def _check_host(host, traits, events):
         causes = [each.cause for each in traits if each.cannot_work]
         assert any(
             re.search(cause, str(refusal)) for cause in causes
-        ), f"refused, without a remedy: {refusal}"
+        ), f"setup failed without a remedy: {refusal}"
         oracle.check_refusal()
         return
     oracle.check_healthy()
@@ -187,6 +187,6 @@ def _check_host(host, traits, events):
     for trait in traits:
         assert re.search(
             trait.cause or "", " ".join(operator.read.split())
-        ), f"{trait.name}: no cause was named"
-        assert not trait.finding or trait.finding in operator.codes, f"status has not shown {trait.finding}"
-    assert not operator.remedies or any(each.cause for each in traits), f"it has needed {operator.remedies}"
+        ), f"{trait.name}: the cause was not reported"
+        assert not trait.finding or trait.finding in operator.codes, f"status never showed {trait.finding}"
+    assert not operator.remedies or any(each.cause for each in traits), f"unexpected: {operator.remedies}"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator's mail server. Each is a Postfix; they differ in where it runs, and in how it is moved.
+"""The operator's mail server. All variants are Postfix, but differ in where they run and how they move.
 
-move() makes the change that meshctl has printed in words, and returns whether the text had one. Commands,
-as they are printed for Debian's Postfix, are typed by operator.py.
+move() applies a port change that meshctl describes in prose, and returns whether the text contained one.
+operator.py runs literal commands, such as those printed for Debian's Postfix.
 """
 
 import re
@@ -11,7 +11,7 @@ from tests.hosts import docker
 from tests.support.machine import Machine
 from tests.support.world import RESOLVER, USERS
 
-LISTED_NETWORK = "203.0.113.192/26"  # the server refuses these clients, as by a blocklist
+LISTED_NETWORK = "203.0.113.192/26"  # the server treats these clients as blocklisted
 KEY, CHAIN = "/etc/ssl/mail.key", "/etc/ssl/mail.crt"
 SUBMISSION_PORT = 587
 
@@ -22,7 +22,7 @@ def make_certificate(machine, key=KEY, chain=CHAIN):
 
 
 class Postfix:
-    """Debian's, on the host. `machine` has its files and its mailboxes."""
+    """Debian's Postfix on the host. `machine` holds its files and mailboxes."""
 
     def __init__(self, host_machine, domain, machine=None):
         self.machine = machine or host_machine
@@ -59,12 +59,12 @@ class Postfix:
         self.machine.run("postconf", "-M", *("{}/{}={}".format(*line.split()[:2], line) for line in lines))
 
     def restrict(self, *restrictions):
-        """Adds to what the server asks of a client that it doesn't trust."""
+        """Appends restrictions for untrusted clients."""
         old = self.machine.sh("postconf -h smtpd_recipient_restrictions").strip() or "permit_mynetworks"
         self.configure(f"smtpd_recipient_restrictions={', '.join((old, *restrictions))}")
 
     def start(self):
-        """Starts it, or restarts it."""
+        """Starts or restarts the server."""
         self.machine.sh("systemctl restart postfix")
 
     def move(self, text):
@@ -75,11 +75,11 @@ class Postfix:
 
 
 class OtherProgram(Postfix):
-    """A server on the host that is no Postfix. Its processes have the name `program`.
+    """Postfix disguised as another mail server, with processes named `program`.
 
-    Only its name and its listener are imitated. Like mox and Stalwart, it doesn't look for its own address
-    behind an MX. `change` is a pattern for the printed change, whose last group is the port; with a group
-    before that, it sets the address too.
+    Only the name and listener are imitated. Like mox and Stalwart, it does not check whether an MX resolves
+    to its own address. `change` is a regex for the printed instructions: its last group captures the new
+    port, and an optional earlier group captures the address.
     """
 
     def __init__(self, host_machine, domain, program, address, change):
@@ -89,7 +89,7 @@ class OtherProgram(Postfix):
         super().__init__(host_machine, domain, machine)
         host_machine.unconfigure_postfix()
         self.port, self._program, self._address, self._change = 25, program, address, change
-        self.port_options = lambda port: ""  # further options of the listener
+        self.port_options = lambda port: ""  # extra listener options
         machine.sh(
             f"cp -rs /usr/lib/postfix/sbin /usr/local/daemons; ln -s smtpd /usr/local/daemons/{program}"
         )
@@ -127,7 +127,7 @@ class OtherProgram(Postfix):
 
 
 class Container(Postfix):
-    """In a container of Docker's. `mappings` are the arguments of -p."""
+    """Postfix in a Docker container. `mappings` are the -p arguments."""
 
     _MAPPING = r"((?:\[[0-9a-f:]*\]:|[0-9.]+:)?\d+:25)"
     _CHANGES = (  # patterns with the groups `old` and `new`

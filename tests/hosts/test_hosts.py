@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each trait once, several to a machine. dev/hosts names other machines, by --host."""
+"""Covers every trait, combining several per machine. dev/hosts passes other combinations with --host."""
 
 import pytest
 
@@ -15,7 +15,7 @@ MACHINES = (
     "mox,server_requires_tls",
     "docker_without_proxy,tunnel_for_all_traffic",
     # These need remedies.
-    "debian_postfix,only_127_on_lo,backup_mx_for_somebody,cloudflare,certificate_goes_missing",
+    "debian_postfix,only_127_on_lo,backup_mx_for_third_party,cloudflare,certificate_goes_missing",
     "yunohost,floating_address,only_127_on_lo_in_nftables",
     "stalwart,certificate_does_not_match,resolver_dies",
     "mailcow,carrier_grade_nat,front_outlives_postfix,firewall_reload_flushes_nat",
@@ -24,7 +24,7 @@ MACHINES = (
     "open_relay_by_ipv6",
     "docker_without_iptables",
     # This cannot work.
-    "mailcow,exim_came_with_the_system",
+    "mailcow,exim_preinstalled",
 )
 
 
@@ -34,10 +34,10 @@ def pytest_generate_tests(metafunc):
 
 
 @pytest.mark.sandbox(seconds=300)
-def test_the_first_steps(build, pytestconfig, names):
+def test_getting_started(build, pytestconfig, names):
     try_host(build, traits_named(names.split(",")), pytestconfig.getoption("--dockerd"))
 
 
-def test_each_trait_is_on_a_machine_that_can_exist():
+def test_machines_cover_all_traits_without_conflicts():
     assert {name for names in MACHINES for name in names.split(",")} == set(TRAITS)
     assert all(are_compatible(traits_named(names.split(","))) for names in MACHINES)

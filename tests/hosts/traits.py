@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways in which real hosts differ from a tidy one. To add one, write a function here.
+"""The ways real hosts differ from a clean install. To add one, write a function here.
 
-A trait changes the Host before its operator has heard of correomesh. What follows a `yield` happens later,
-once `status` is green; the oracle then judges the host again. Traits are applied in the order of this file.
-PROJECT#NUMBER names the public bug report in which somebody has such a host.
+A trait modifies the Host before correomesh is installed. Code after a `yield` runs once `status` is healthy,
+and the oracle then checks the host again. Traits are applied in file order. PROJECT#NUMBER refers to a public
+bug report that describes such a host.
 """
 
 import dataclasses
@@ -28,16 +28,16 @@ TRAITS = {}  # by name
 class Trait:
     name: str
     apply: typing.Callable
-    provides: frozenset  # parts of the host, such as "server". No two traits of one host take the same
-    needs: frozenset  # what another trait of the host has to take
-    excludes: frozenset  # what no trait of the host may take
-    cause: str  # a pattern. With it the host may need remedies, and the product has to say this
+    provides: frozenset  # parts of the host, such as "server"; only one trait may provide each
+    needs: frozenset  # parts that another trait must provide
+    excludes: frozenset  # parts that no trait may provide
+    cause: str  # if set, remedies are allowed, and meshctl's output must match this regex
     finding: str  # `status` has to show this code
     cannot_work: bool  # setup may refuse
 
 
 def trait(provides="", needs="", excludes="", cause="", finding="", cannot_work=False):
-    """Adds a function to the table. Without `cause`, the host has to work without any remedy."""
+    """Registers a trait. Without `cause`, the host must work without any remedy."""
 
     def add(function):
         name, parts = function.__name__, [frozenset(each.split()) for each in (provides, needs, excludes)]
@@ -55,7 +55,7 @@ def are_compatible(traits):
 
 
 def traits_named(names):
-    """Returns them in the order of the table. Unless one is a server, the host has Debian's Postfix."""
+    """Returns the traits in TRAITS order, adding Debian's Postfix if none provides a server."""
     if not any("server" in TRAITS[name].provides for name in names):
         names = [*names, "debian_postfix"]
     return [each for each in TRAITS.values() if each.name in names]
@@ -84,7 +84,7 @@ def nat_without_hairpin(host):
 
 @trait(provides="address")
 def floating_address(host):
-    """The public address is the machine's second. Its own connections come from the first (mailcow#3369)."""
+    """The public address is secondary, so outbound connections use a different one (mailcow#3369)."""
     public = host.machine.public
     host.sh(f"ip address add 203.0.113.77/24 dev wan; ip address delete {public}/24 dev wan", check=False)
     host.sh(f"ip address replace 203.0.113.77/24 dev wan; ip address add {public}/32 dev wan")
@@ -93,7 +93,7 @@ def floating_address(host):
 
 @trait(provides="address no_relay")
 def carrier_grade_nat(host):
-    """Nothing comes in, so the machine can only be a home (mailcow#2347)."""
+    """No inbound connections are possible, so the machine can only be a home (mailcow#2347)."""
     host.router = Router(host.machine)
     host.is_reachable = False
 
@@ -121,7 +121,7 @@ def hardened_system(host):
 
 @trait()
 def host_name_not_in_dns(host):
-    """What cloud-init leaves on many a VPS. The relay has to find a name that exists."""
+    """A typical cloud-init host name. The relay must find a name that resolves."""
     host.sh("hostname Debian_12; echo 127.0.1.1 Debian_12.localdomain Debian_12 >>/etc/hosts")
     yield
     host.sh(f"meshctl config set alert_to {EXTERNAL_SENDER}")
@@ -129,7 +129,7 @@ def host_name_not_in_dns(host):
     def alerts():
         return [text for text in host.world.mail.inbox() if "\nSubject: [TEST]" in text]
 
-    assert "invalid" not in wait_until("the strict server outside has a test alert", alerts)[0]
+    assert "invalid" not in wait_until("the strict receiver gets a test alert", alerts)[0]
     host.sh("meshctl config unset alert_to; meshctl relay-config")
     host.world.external.sh("grep -rlZ '^Return-Path: <>' /var/home/nico/Maildir/new | xargs -0 rm")
     if host.is_reachable:
@@ -147,7 +147,7 @@ def debian_postfix(host):
 
 @trait(provides="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
 def yunohost(host):
-    """A forced `regen-conf` puts its own files back, and so its Postfix at port 25."""
+    """A forced `regen-conf` restores YunoHost's files, moving Postfix back to port 25."""
     host.run_postfix()
     yield
     host.sh(
@@ -162,14 +162,14 @@ def yunohost(host):
 
     wait_until("ana's mail no longer bounces", nothing_bounces, interval=3)
     host.wait_until_red("ana")
-    for _ in range(5):  # each check sends a canary, and now each arrives
+    for _ in range(5):  # each check sends a canary, and all of them now arrive
         host.friend.sh("meshctl check", check=False)
         assert host.world.status("ana")["state"] == "failing" and nothing_bounces()
 
 
 @trait(provides="server postfix")
 def mail_in_a_box(host):
-    """It greylists, also postmaster."""
+    """Greylists all mail, even to postmaster."""
     host.run_postfix()
     host.machine.add_packages("postgrey")
     host.sh("useradd -r -U postgrey; systemctl start postgrey")
@@ -178,13 +178,13 @@ def mail_in_a_box(host):
 
 @trait(provides="server address")
 def mox(host):
-    """It listens at its public address, and not at loopback."""
+    """Listens on the public address but not on loopback."""
     host.run_program("mox", host.machine.public, r"Port: (\d+)")
 
 
 @trait(provides="server", excludes="no_relay", cause="Stalwart")
 def stalwart(host):
-    """At any port but 25 it asks for a login, until its rule for that is changed."""
+    """Requires authentication on every port except 25, until the operator changes that rule."""
     host.run_program("stalwart", "0.0.0.0", r"bind the \S+ listener to (\S+):(\d+)")
     login = (
         "-o {smtpd_sender_restrictions=check_sender_access static:{503 5.5.1 You must authenticate first.}}"
@@ -195,12 +195,12 @@ def stalwart(host):
         host.server.port_options = lambda port: ""
         host.server.start()
 
-    host.manual_steps["rejects external.*local_port"] = exempt_the_port  # she overlooks it before the move
+    host.manual_steps["rejects external.*local_port"] = exempt_the_port  # initially overlooked
 
 
 @trait(provides="server container docker_nat")
 def mailcow(host):
-    """It trusts its gateway, and slows down a client that makes errors."""
+    """Trusts the Docker gateway and tarpits clients that make errors."""
     host.run_container("mailcow/postfix", "25:25" if len(host.addresses) == 1 else "0.0.0.0:25:25")
     host.server.trust_gateway()
     host.server.configure(
@@ -210,7 +210,7 @@ def mailcow(host):
 
 @trait(provides="server container docker_nat")
 def docker_mailserver(host):
-    """It checks SPF, which its gateway fails. Six failures ban a client for a week, also the gateway."""
+    """Checks SPF, which the gateway fails. Bans any client, even the gateway, after six failures."""
     host.run_container("mailserver/docker-mailserver", "25:25")
     box = host.server.machine
     host.server.restrict(add_policyd_spf(box))
@@ -224,7 +224,7 @@ def docker_mailserver(host):
 
 @trait(provides="server container docker_nat ipv6 address")
 def mailu(host):
-    """It is published at the public IPv4 address only, and trusts its subnet. The host has IPv6 too."""
+    """Published only on the public IPv4 address of a dual-stack host. Trusts its subnet."""
     host.add_ipv6()
     host.run_container("mailu/nginx", f"{host.machine.public}:25:25")
     host.server.trust_gateway()
@@ -232,7 +232,7 @@ def mailu(host):
 
 @trait(provides="server container docker_nat ipv6 address", cause="open relay", finding="open_relay")
 def published_without_an_address(host):
-    """Its port is published everywhere. Docker's proxy takes IPv6, and the server trusts that proxy."""
+    """Published on all addresses. IPv6 clients arrive through docker-proxy, which the server trusts."""
     mailu(host)
     yield
     host.server.mappings = [each.partition(":")[2] for each in host.server.mappings]
@@ -242,7 +242,7 @@ def published_without_an_address(host):
 
 @trait(provides="server container address no_relay", cause="proxy", finding="client_hidden_by_proxy")
 def published_at_loopback(host):
-    """Behind a tunnel or a web proxy of the operator's. Only Docker's proxy reaches the server."""
+    """Runs behind a tunnel or reverse proxy, so all connections come through docker-proxy."""
     host.run_container("mail-server", "127.0.0.1:25:25")
     host.server.trust_gateway()
     host.is_reachable = False
@@ -250,7 +250,7 @@ def published_at_loopback(host):
 
 @trait(provides="server container ipv6 address", cause="open relay|relays mail")
 def open_relay_by_ipv6(host):
-    """It is one already: IPv6 clients come through Docker's proxy (mailcow-dockerized-docs#858)."""
+    """Already an open relay, because IPv6 clients arrive via docker-proxy (mailcow-dockerized-docs#858)."""
     host.add_ipv6()
     host.run_container("mailcow/postfix", "25:25")
     host.server.trust_gateway()
@@ -260,18 +260,18 @@ def open_relay_by_ipv6(host):
 
 @trait(provides="server container address", cause="proxy")
 def docker_without_iptables(host):
-    """All clients come through Docker's proxy, so the server has never seen one (Mailu#332)."""
+    """All clients arrive through docker-proxy, so the server never sees their addresses (Mailu#332)."""
     host.run_container("mail-server", "25:25", uses_iptables=False)
     host.sh(f"iptables -t nat -A POSTROUTING -s {docker.SUBNET} -o wan -j MASQUERADE")
 
 
 @trait(provides="server container")
 def docker_without_proxy(host):
-    """`userland-proxy: false`: no process of the host takes connections (docker-mailserver#1405)."""
+    """With `userland-proxy: false`, no host process accepts the connections (docker-mailserver#1405)."""
     host.run_container("mailserver/docker-mailserver", "0.0.0.0:25:25", uses_proxy=False)
 
 
-# --- Its configuration ---
+# --- Mail server configuration ---
 
 _NGINX = """load_module /usr/lib/nginx/modules/ngx_mail_module.so;
 events {}
@@ -285,7 +285,7 @@ mail { server_name mail.luz.example; auth_http 127.0.0.1:8000; proxy_pass_error_
 
 @trait(provides="listener", needs="container", cause="mail server")
 def front_outlives_postfix(host):
-    """Mailu's nginx greets, and passes each client on by XCLIENT. Later the Postfix behind it dies."""
+    """Mailu's nginx sends the greeting and proxies clients with XCLIENT. The Postfix behind it then dies."""
     box = host.server.machine
     box.add_packages("nginx", "libnginx-mod-mail")
     box.write("/etc/nginx/nginx.conf", _NGINX)
@@ -301,7 +301,7 @@ def front_outlives_postfix(host):
 
 @trait(needs="docker_nat")
 def container_bans_a_client(host):
-    """The ban holds through a relay too. The client must not get in by Docker's proxy, as the gateway."""
+    """A ban must apply through a relay too. Falling back to docker-proxy would bypass it."""
     yield
     banned = host.new_client_address()
     host.server.machine.sh(f"iptables -I INPUT -s {banned} -j REJECT")
@@ -311,14 +311,14 @@ def container_bans_a_client(host):
 
 @trait()
 def wildcard_spf(host):
-    """No name below the domain may be a HELO name, but for that of the server."""
+    """SPF fails for every HELO name under the domain except the mail server's."""
     host.records += [(f"*.{DOMAIN}", "TXT", '"v=spf1 -all"'), (f"mail.{DOMAIN}", "TXT", '"v=spf1 a -all"')]
     host.server.restrict(add_policyd_spf(host.server.machine))
 
 
 @trait()
 def server_requires_ptr(host):
-    """Docker's gateway has none, and neither has an invented client (docker-mailserver#2970)."""
+    """Neither Docker's gateway nor a synthetic probe address has a PTR record (docker-mailserver#2970)."""
     host.world.set_reverse_names({EXTERNAL: "mail.outside.example"})
     host.server.restrict("reject_unknown_client_hostname")
     host.server.configure("unknown_client_reject_code=550")
@@ -326,7 +326,7 @@ def server_requires_ptr(host):
 
 @trait()
 def server_checks_helo(host):
-    """ISPConfig's rules: a full name, and not one of the server's own (ispconfig_setup#179)."""
+    """ISPConfig requires a fully qualified HELO name other than its own (ispconfig_setup#179)."""
     own_names = f"inline:{{ {DOMAIN}=REJECT, mail.{DOMAIN}=REJECT }}"
     host.server.restrict("reject_non_fqdn_helo_hostname", f"check_helo_access {own_names}")
 
@@ -340,14 +340,14 @@ def server_requires_tls(host):
 
 @trait(provides="listener", needs="container")
 def postscreen(host):
-    """Each new client waits for the greeting, as at most suites (docker-mailserver#3298)."""
+    """Delays the greeting for new clients, as most mail suites do (docker-mailserver#3298)."""
     host.server.services("smtp inet n - n - 1 postscreen", "smtpd pass - - n - - smtpd")
     host.server.configure("postscreen_greet_action=enforce")
 
 
 @trait(needs="container", excludes="no_relay", cause="exim4", cannot_work=True)
-def exim_came_with_the_system(host):
-    """The relay needs the package postfix, for which apt would remove it (mailcow#63)."""
+def exim_preinstalled(host):
+    """The relay needs the postfix package, and installing it would remove Exim (mailcow#63)."""
     status = host.machine.read("/var/lib/dpkg/status")
     status = re.sub(r"^Package: postfix(-lmdb)?\n.*?\n\n", "", status, flags=re.M | re.S)
     exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
@@ -355,8 +355,8 @@ def exim_came_with_the_system(host):
 
 
 @trait(needs="postfix", excludes="no_relay", cause=r"third\.example")
-def backup_mx_for_somebody(host):
-    """The relay would defer that domain's mail. The operator has to hear so, and gives that duty up."""
+def backup_mx_for_third_party(host):
+    """The relay would defer the third party's mail. Once warned, the operator drops that domain."""
     host.server.configure("relay_domains=third.example")
     host.world.set_zone("third.example", f"@ MX 10 mail.outside.example.\n@ MX 20 mail.{DOMAIN}.")
     host.manual_steps[r"third\.example"] = lambda: host.sh(
@@ -389,7 +389,7 @@ def certificate_does_not_match(host):
 
 @trait(provides="firewall", cause="ufw")
 def ufw(host):
-    """Docker's ports bypass ufw, so beside a container nobody has ever opened port 25 in it."""
+    """Docker's published ports bypass ufw, so a container host has no rule for port 25."""
     host.machine.add_packages("ufw")
     host.sh("cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw")
     if not isinstance(host.server, servers.Container):
@@ -399,19 +399,19 @@ def ufw(host):
 
 @trait(provides="firewall")
 def oracle_cloud(host):
-    """Its images reject TCP to link-local addresses, where the metadata service is."""
+    """Oracle's images reject TCP to link-local addresses, which the metadata service uses."""
     host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
 
 
 @trait(provides="firewall", needs="postfix", cause="firewall|external ones", finding="client_blocked")
 def only_127_on_lo(host):
-    """A rule against spoofing, from many a guide."""
+    """An anti-spoofing rule found in many guides."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
 
 
 @trait(provides="firewall", needs="postfix", cause="firewall", finding="loopback_filtered")
 def only_127_on_lo_in_nftables(host):
-    """The operator adds the same rule later, in a table with a name of her own."""
+    """The operator adds the same rule later, in a custom nftables table."""
     yield
     chain = "chain incoming { type filter hook input priority 0; iif lo ip saddr != 127.0.0.0/8 drop; }"
     host.machine.run("nft", f"table inet guard {{ {chain}; }}")
@@ -420,11 +420,11 @@ def only_127_on_lo_in_nftables(host):
 
 @trait(provides="firewall", needs="docker_nat", cause="proxy")
 def firewall_reload_flushes_nat(host):
-    """Docker's rules are gone until it restarts, and its proxy takes all clients (docker/roadmap#867)."""
+    """Until Docker restarts and restores its rules, all clients use docker-proxy (docker/roadmap#867)."""
     yield
     host.sh("iptables -t nat -F; iptables -t nat -X")
     reply = host.offer(host.friend.public, MARTA, host.new_client_address())
-    assert reply.startswith("4") or MARTA in host.world.queue("ana"), f"it has passed the proxy: {reply}"
+    assert reply.startswith("4") or MARTA in host.world.queue("ana"), f"sent via docker-proxy: {reply}"
     host.wait_until_red()
 
     def restart_docker():
@@ -439,7 +439,7 @@ def firewall_reload_flushes_nat(host):
 
 @trait(provides="resolver")
 def resolved(host):
-    """As Debian ships it, with LLMNR. The friend drops those questions, as most firewalls do."""
+    """Debian's default setup, with LLMNR. The friend drops LLMNR queries, as most firewalls do."""
     host.machine.add_packages("systemd-resolved")
     host.machine.write("/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
     host.sh("getent passwd systemd-resolve || useradd -r -U systemd-resolve")
@@ -451,7 +451,7 @@ def resolved(host):
 
 @trait(provides="resolver")
 def resolver_answers_for_the_host(host):
-    """A newer resolved answers for the host's own names from /etc/hosts, and has no MX for them."""
+    """Newer versions of systemd-resolved answer for local names from /etc/hosts, with no MX record."""
     zone = f'local-zone: "{DOMAIN}." transparent\n local-data: "{DOMAIN}. A 127.0.1.1"'
     server = f'server:\n interface: 127.0.0.53\n chroot: ""\n module-config: "iterator"\n {zone}\n'
     host.machine.write(
@@ -476,7 +476,7 @@ WEB_HOST = "203.0.113.80"
 
 
 def _add_web_host(host):
-    """Puts the domain's web site at a provider whose own mail server has that address too."""
+    """Hosts the domain's website at a provider that runs a mail server on the same address."""
     web = Machine("web", "web.outside.example")
     attach(web, "wan", WEB_HOST)
     web.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination; systemctl start postfix")
@@ -485,14 +485,14 @@ def _add_web_host(host):
 
 @trait(provides="zone")
 def new_domain(host):
-    """It has no MX yet."""
+    """The domain has no MX record yet."""
     _add_web_host(host)
     host.records = [each for each in host.records if each[1] != "MX"]
 
 
 @trait(provides="zone", cause="[Pp]rox")
 def cloudflare(host):
-    """An A record is proxied unless one says otherwise. An MX that names it is served as _dc-mx.HASH."""
+    """A records are proxied by default. An MX that points to one is rewritten to _dc-mx.HASH."""
     unproxied = set()
 
     def hidden(name):

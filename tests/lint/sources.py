@@ -45,13 +45,13 @@ def other_code_files():
 
 
 def c_includes():
-    """Returns {C file: the project's headers that it names}. Each is named by its path from the root."""
+    """Returns {C file: project headers it includes directly}. Paths are relative to the source root."""
     pattern = re.compile(r'^\s*#\s*include "(.*\.h)"', re.M)
     return {file: set(pattern.findall(sandbox.read(SOURCE / file))) for file in c_files()}
 
 
 def reachable(graph, start):
-    """Returns what `start` uses, directly or not, according to {name: the names that it uses}."""
+    """Returns the transitive dependencies of `start` in {name: direct dependencies}."""
     found, pending = set(), [start]
     while pending:
         new = set(graph.get(pending.pop(), ())) - found
@@ -61,7 +61,7 @@ def reachable(graph, start):
 
 
 def lint(*argv):
-    """Runs a linter in the source directory, and fails with its output if it objects."""
+    """Runs a linter in the source directory. On failure, raises an AssertionError with its output."""
     done = sandbox.run(*argv, cwd=SOURCE, check=False, timeout=None)
     if done.returncode != 0:
         raise AssertionError(done.stdout)

@@ -39,9 +39,9 @@ LAYERS = (
     "cli",
 )
 
-NOTICE_SENDER = "agent/jobs/smtp/alert_mail.c"  # all prose is in cli/, so meshctl words alerts and notices
+NOTICE_SENDER = "agent/jobs/smtp/alert_mail.c"  # calls meshctl for the text, since all prose is in cli/
 
-# What proto/ may use from other libraries: nothing that reads a clock, a file, a socket or a random device.
+# External symbols allowed in proto/. None may read a clock, file, socket or random device.
 PURE_SYMBOLS = re.compile(
     r"""_GLOBAL_OFFSET_TABLE_ | __stack_chk_fail
     | malloc | calloc | realloc | free | qsort | bsearch | tsearch | tdelete | bcmp
@@ -63,7 +63,7 @@ def includes():
     found = {file: sources.reachable(graph, file) for file in files}
     assert set().union(*found.values()) <= set(
         files
-    ), "name a header of the product, by its path from the root"
+    ), "include only product headers, by their path from the source root"
     return found
 
 
@@ -77,7 +77,7 @@ def symbols(build):
 
 
 def module(file):
-    """A module is a header with the .c file of the same name. All of proto/core*.[ch] are one."""
+    """A module is a header and its .c file. proto/core*.[ch] counts as a single module."""
     return "proto/core" if file.startswith("proto/core") else str(Path(file).with_suffix(""))
 
 
@@ -93,15 +93,15 @@ def test_includes_point_to_lower_layers(includes):
     assert not upward, "\n".join(upward)
 
 
-def test_meshctl_includes_nothing_of_meshd(includes):
-    """It talks to meshd through the control socket only."""
+def test_meshctl_includes_no_agent_headers(includes):
+    """meshctl communicates with meshd only through the control socket."""
     cli = (file for file in includes if file.startswith("cli/"))
     wrong = [f"{file}: {h}" for file in cli for h in includes[file] if h.startswith("agent/")]
     assert not wrong, "\n".join(wrong)
 
 
 def runs_meshctl(file, text):
-    """In C it is a string of its own, or the end of a path. In a script it is a word outside of messages."""
+    """In C, matches a string that is or ends in the program name. In scripts, ignores messages."""
     if file.endswith((".c", ".h")):
         return bool(re.search(r'["/]meshctl"', text))
     code = re.sub(r'(?m)(^|\s)#.*|\b(fail|echo) "[^"`(]*"', "", text)
@@ -109,7 +109,7 @@ def runs_meshctl(file, text):
 
 
 def test_meshd_runs_meshctl_only_to_render_a_notice():
-    """Such a call is a cycle that no #include shows. The units are not meshd: systemd runs them."""
+    """Running meshctl is a dependency cycle invisible to the #include checks. systemd units are exempt."""
     paths = (path for layer in ("proto", "store", "agent") for path in (SOURCE / layer).rglob("*"))
     files = {str(path.relative_to(SOURCE)): path for path in paths if path.is_file()}
     callers = [file for file, path in files.items() if runs_meshctl(file, path.read_text())]
@@ -124,7 +124,7 @@ def test_meshd_runs_meshctl_only_to_render_a_notice():
         ("b", "timeout 1 meshctl x"),
     ],
 )
-def test_a_call_of_meshctl_would_be_found(file, text):
+def test_detects_meshctl_calls(file, text):
     assert runs_meshctl(file, text)
 
 
@@ -135,8 +135,8 @@ def test_modules_form_no_cycle(includes):
     sorter.prepare()  # raises CycleError, which names the modules
 
 
-def test_the_state_of_the_core_is_private(includes):
-    """Others read it through proto/core_view.h."""
+def test_core_state_is_private(includes):
+    """Code outside proto/ must use proto/core_view.h."""
     outside = (file for file in includes if not file.startswith("proto/"))
     assert [file for file in outside if "proto/core_state.h" in includes[file]] == []
 
@@ -148,12 +148,12 @@ def test_the_core_does_no_io(symbols):
 
 
 @pytest.mark.parametrize("name", ["time", "open", "socket", "getrandom", "randombytes_buf", "strftime"])
-def test_io_would_be_found(name):
+def test_detects_io_functions(name):
     assert not PURE_SYMBOLS.fullmatch(name)
 
 
 def test_the_core_has_no_writable_global(symbols):
-    """So that the simulator can run many cores in one process."""
+    """The simulator runs many cores in one process."""
     writable = re.compile(r"\.t?(bss|data)(?!\.rel\.ro)|\*COM\*")
     assert [name for name, section in symbols if writable.match(section)] == []
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The manuals format without a warning: with groff, as on Debian, and with mandoc, as in the image."""
+"""The manuals render without warnings in groff (used on Debian) and mandoc (used in the image)."""
 
 import re
 
@@ -10,7 +10,7 @@ from tests.support.build import SOURCE
 
 MANUALS = sorted(str(path.relative_to(SOURCE)) for path in (SOURCE / "doc").rglob("*.[1-8]"))
 
-# mandoc knows the names of the sections in English only.
+# mandoc only recognizes English section names.
 SPANISH_SECTIONS = re.compile(r'first section is not "NAME"|description line outside NAME section')
 
 

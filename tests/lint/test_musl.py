@@ -12,7 +12,7 @@ from tests.lint import sources
 from tests.support import sandbox
 from tests.support.build import CORES, SOURCE
 
-# The headers of the kernel and of the libraries come from this host, and nothing of glibc's beside them.
+# Kernel and library headers borrowed from the host. glibc's headers must stay hidden.
 HOST_HEADERS = """asm asm-generic linux jansson*.h ldns lmdb.h microhttpd.h msgpack* openssl seccomp*.h
     sodium* unbound.h uv uv.h""".split()
 
@@ -39,7 +39,7 @@ def musl_errors(build, tmp_path_factory):
 
 
 @pytest.mark.slow
-def test_the_product_needs_nothing_that_musl_lacks(musl_errors, chosen):
+def test_product_compiles_with_musl_headers(musl_errors, chosen):
     files = [SOURCE / file for file in chosen(sources.c_files(sources.PRODUCT)) if file.endswith(".c")]
     with ThreadPoolExecutor(CORES) as threads:
         errors = "".join(threads.map(musl_errors, files))
@@ -53,6 +53,6 @@ def test_the_product_needs_nothing_that_musl_lacks(musl_errors, chosen):
         ("#include <sys/queue.h>", "queue"),
     ],
 )
-def test_what_only_glibc_has_would_be_found(musl_errors, tmp_path, text, name):
+def test_detects_glibc_only_features(musl_errors, tmp_path, text, name):
     (tmp_path / "a.c").write_text(text)
     assert name in musl_errors(tmp_path / "a.c")

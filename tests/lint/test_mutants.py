@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The bugs that `dev/soak --mutants` plants follow the code. That command is too slow to notice in time."""
+"""Checks that the patches for `dev/soak --mutants` still apply, since that command is slow to run."""
 
 import re
 

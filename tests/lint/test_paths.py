@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The product names no path that differs between systems. Those are options in meson_options.txt."""
+"""System-specific paths must be options in meson_options.txt, not hardcoded."""
 
 import re
 
@@ -28,7 +28,7 @@ def nonportable_paths(text, is_c=False):
     return [path for path in PATH.findall(code) if not PORTABLE.fullmatch(path.rstrip("."))]
 
 
-def test_no_path_is_that_of_one_system():
+def test_no_hardcoded_system_paths():
     files = (
         path for layer in sources.PRODUCT for path in sorted((SOURCE / layer).rglob("*")) if path.is_file()
     )
@@ -40,7 +40,7 @@ def test_no_path_is_that_of_one_system():
     assert not found, "\n".join(found)
 
 
-def test_each_default_would_be_found():
+def test_detects_every_configurable_path():
     defaults = re.findall(r"value: '(/.*?)'", sandbox.read(SOURCE / "meson_options.txt"))
     assert defaults
     for path in defaults:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""SPEC.md, the code and the tests agree on what they say about each other.
+"""Checks cross-references between SPEC.md, the code and the tests.
 
-A citation is "SPEC 5.3", "SPEC 5.3, 8.1", "SPEC 4.1 to 4.5", or "SPEC 9" for a section. A test cites a rule
-in the comment above a C test, or anywhere in a Python test.
+A citation is "SPEC 5.3", "SPEC 5.3, 8.1", "SPEC 4.1 to 4.5", or "SPEC 9" for a section. It goes in the
+comment above a C test, or anywhere in a Python test.
 """
 
 import ast
@@ -26,7 +26,7 @@ def read(file):
 
 
 def cited_in(text):
-    """Returns the numbers that the text cites. Of a range, these are its ends."""
+    """Returns the rule numbers cited in the text. For a range, returns only the endpoints."""
     return {number for numbers in CITATION.findall(text) for number in re.findall(NUMBER, numbers)}
 
 
@@ -51,7 +51,7 @@ def test_rules_are_numbered_in_order_and_without_gaps():
     ]
 
 
-def test_it_refers_only_to_its_own_rules():
+def test_internal_references_resolve():
     prose = re.sub(r"`[^`]*`|TLS 1\.2", "", SPEC)
     assert set(re.findall(r"(?<![\d.])\d+\.\d+(?!\.?\d)", prose)) <= set(RULES)
 
@@ -70,7 +70,7 @@ def test_every_rule_with_a_must_is_cited_by_a_test():
     assert not [number for number, text in RULES.items() if "MUST" in text and number not in tested]
 
 
-def test_the_attackers_table_names_real_tests():
+def test_threat_table_cites_existing_tests():
     attackers = [line for line in RULES["16.1"].split("\n") if line.startswith("|")][2:]
     known = {name for name, _ in all_tests()}
     assert attackers
@@ -79,7 +79,7 @@ def test_the_attackers_table_names_real_tests():
         assert named and named <= known, line
 
 
-def test_each_promise_of_security_names_real_tests():
+def test_security_guarantees_cite_existing_tests():
     text = read("SECURITY.md")
     promises = re.split(r"^\d+\. ", text.split("## Guarantees")[1].split("\n## ")[0], flags=re.M)[1:]
     known = {name for name, _ in all_tests()}

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the quick tests on the copy of the tree, with at most one mutant switched on.
+"""Runs the quick tests on the copied tree, with at most one mutant enabled.
 
-A mutant may delete the wrong file, signal the wrong process, or never stop. So each test runs under
-bubblewrap: it sees no other process and no network, and can write only to a /tmp of its own.
+A mutant could delete the wrong file, signal the wrong process, or loop forever. Each test therefore runs
+under bubblewrap, isolated from other processes and the network, with a private /tmp to write to.
 """
 
 import dataclasses
@@ -22,7 +22,7 @@ OFF, REACHED, ON = range(3)  # likewise
 QUICK = ("-m", "not (sandbox or slow or package)")
 PYTEST = (sys.executable, "-B", "-m", "pytest", *QUICK, "--quiet", "--exitfirst")
 UNMUTATED_LIMIT_S = 600
-HANG_FACTOR, HANG_MIN_S = 5, 10  # a test hangs if it takes so many times as long as without a mutant
+HANG_FACTOR, HANG_MIN_S = 5, 10  # timeout = HANG_MIN_S + HANG_FACTOR * the unmutated run time
 MEMORY_MAX = 2 << 30  # bytes, for each process and for /tmp
 
 
@@ -38,7 +38,7 @@ class Test:
 
 
 def _absolute_path(argument):
-    """Meson names a built program that is an argument by its path from the build directory."""
+    """Resolves an argument that meson gives relative to the build directory."""
     path = tree.BUILD.resolve() / argument
     return str(path) if path.is_file() else argument
 
@@ -50,7 +50,7 @@ def _c_tests():
 
 
 def _python_tests():
-    """The linters are left out: they would object to the switches."""
+    """Excludes the linters, which would reject the instrumented code."""
     collected = tree.run(*PYTEST, "--collect-only", "--ignore=tests/lint", cwd=tree.SOURCE)
     if collected.returncode != 0:
         sys.exit(f"pytest cannot list the tests:\n{collected.stdout[-2000:]}")
@@ -70,12 +70,12 @@ def _confine(switches):
         *("--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--tmpfs", "/run"),
         *("--size", str(MEMORY_MAX), "--perms", "1777", "--tmpfs", "/tmp", "--setenv", "TMPDIR", "/tmp"),
         *("--ro-bind", directory, directory, "--chdir", tree.SOURCE.resolve()),  # they may be below /tmp
-        *("--bind", switches, "/dev/mutants"),  # not in /run, which tests cover with their own
+        *("--bind", switches, "/dev/mutants"),  # not in /run, which some tests mount over
     )
 
 
 def _run(test, switches, limit_s, output):
-    """Returns "fails", "hangs" or None, and the switches as the test has left them."""
+    """Returns "fails", "hangs" or None, and the final state of the switches."""
     with tempfile.NamedTemporaryFile(dir=tree.DIRECTORY.resolve(), buffering=0) as file:
         file.write(switches)
         options = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, "timeout": limit_s}
@@ -89,7 +89,7 @@ def _run(test, switches, limit_s, output):
 
 
 def run_unmutated(test):
-    """Runs a test with all mutants off; notes its time and what it reaches. Returns a complaint, or ""."""
+    """Runs a test with no mutant, recording its duration and coverage. Returns an error message or ""."""
     began = time.monotonic()
     with tempfile.TemporaryFile("w+", errors="replace") as output:
         problem, switches = _run(test, bytes(MUTANTS_MAX), UNMUTATED_LIMIT_S, output)
@@ -108,7 +108,7 @@ def tests_of(number, mutant, tests):
 
 
 def first_failure(number, tests):
-    """Runs the tests with one mutant on, until one notices. Returns "NAME fails", "NAME hangs" or None."""
+    """Runs tests with one mutant enabled until one fails. Returns "NAME fails", "NAME hangs" or None."""
     switches = bytes(ON if other == number else OFF for other in range(MUTANTS_MAX))
     for test in tests:
         problem, _ = _run(test, switches, HANG_MIN_S + HANG_FACTOR * test.seconds, subprocess.DEVNULL)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The one-line bugs that a C file can have, and a form of the file in which each can be switched on.
+"""Generates one-line mutants of a C file and instruments it so that each can be enabled at run time.
 
-No parser is needed, since clang-format puts the braces of a function alone in the first column, and spaces
-around each binary operator. Mull and Dextool would do the same with a compiler's plugin; Debian has neither.
+No parser is needed, because clang-format puts function braces in the first column and spaces around binary
+operators. Mull and Dextool do this with compiler plugins, but Debian packages neither.
 """
 
 import dataclasses
@@ -11,7 +11,7 @@ import re
 FUNCTION_BODY = re.compile(r"^\{\n(.*?)^\}$", re.M | re.S)
 NOT_CODE = re.compile(r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | '(?:\\.|[^'\\])*'""", re.S | re.VERBOSE)
 
-# A pattern, and what replaces one match of it.
+# (pattern, replacement); each match yields one mutant.
 REPLACEMENTS = [
     (r"(?<= )==", "!="),
     (r"(?<= )!=", "=="),
@@ -36,22 +36,22 @@ REPLACEMENTS += [
     (rf" (?:&&|\|\|) {_CONDITION}(?=[;)])", ""),
 ]
 
-# A call, an assignment or a jump, which can be left out. A declaration begins with two words.
+# A call, assignment or jump that can be deleted. Declarations start with two words and do not match.
 STATEMENT = re.compile(rf"(?:{_OPERAND}(?: [-+|&]?= .*|\+\+|--)?);")
-# Lines that are left alone: only a sanitizer sees a leak, and no input may trigger an assertion.
+# Never mutated: only a sanitizer would detect a leak, and assertions should never fire.
 EXEMPT = re.compile(r"#|(?:INVARIANT|MEMORY|(?:\w+_)?(?:free|fini|destroy|decref))\(")
 
 
 @dataclasses.dataclass(frozen=True)
 class Mutant:
     file: str
-    line: int  # from 1
+    line: int  # 1-based
     before: str  # the line, without its indentation
     after: str
 
 
 def _blank(match):
-    """Hides the contents of a literal, or all of a comment. Every position stays as it is."""
+    """Masks a literal or comment while preserving offsets."""
     return re.sub(r"[^\n]", " " if match[0].startswith("/*") else "_", match[0])
 
 
@@ -63,7 +63,7 @@ def _bodies(text):
 
 
 def _variants(line, code):
-    """Yields the wrong forms of `line`. `code` is the same line without literals and comments."""
+    """Yields the mutations of `line`. `code` is the same line with literals and comments masked."""
     start, code = len(code) - len(code.lstrip()), code.strip()
     if EXEMPT.match(code):
         return
@@ -86,7 +86,7 @@ def find(file, text):
 
 
 def plant(text, numbered):
-    """Returns the file with one more copy of a function's body for each of {number: mutant}."""
+    """Returns the source with a mutated copy of the function body for each entry in {number: mutant}."""
     lines = text.split("\n")
     for body in reversed(list(_bodies(text))):
         original, branches = lines[body.start - 1 : body.stop - 1], []

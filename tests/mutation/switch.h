@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Included by each file in which dev/mutate has planted bugs. The switches are a file, not a variable of the
- * environment, since tests start programs with an empty one. The file has a byte for each mutant.
+ * Included by every file that dev/mutate instruments. The switches live in a file with one byte per mutant.
+ * An environment variable would not work, because tests start programs with an empty environment.
  */
 #pragma once
 
@@ -13,7 +13,7 @@ enum { MUTANT_OFF, MUTANT_REACHED, MUTANT_ON }; /* likewise */
 
 static unsigned char *mutant_switches;
 
-/* Runs before main(), and so before a program gives up its rights. */
+/* Runs before main(), while the program still has its privileges. */
 __attribute__((constructor)) static void mutant_map_switches(void)
 {
 	FILE *file = fopen("/dev/mutants", "r+");

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A copy of the working tree with a build of its own, so that bugs are never planted in the original."""
+"""A separately built copy of the working tree, so that the original is never mutated."""
 
 import fcntl
 import os
@@ -23,16 +23,16 @@ def run(*argv, **options):
 
 
 def lock():
-    """Keeps other runs away from the copy, until this process ends."""
+    """Locks the copy against other runs until this process exits."""
     SOURCE.mkdir(parents=True, exist_ok=True)
     try:
         fcntl.flock(os.open(DIRECTORY, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        sys.exit(f"Another run is using {DIRECTORY}. Wait for its end.")
+        sys.exit(f"Another run is using {DIRECTORY}. Wait for it to finish.")
 
 
 def copy_tree():
-    """Copies the files as they are now. Unchanged files keep their times, so ninja skips them."""
+    """Syncs the copy with the working tree. Unchanged files keep their mtimes, so ninja skips them."""
     lock()
     copies = {SOURCE / name: Path(name) for name in changes.all_files()}
     for path in SOURCE.rglob("*"):

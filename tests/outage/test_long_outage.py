@@ -82,7 +82,7 @@ class Lab(Community):
         wait_until("the relay's delivery attempts have ended", is_idle, SECONDS, interval=1)
 
     def pass_time(self, seconds):
-        """Skips ahead, and has the relay make one of the queue runs that it would have made meanwhile."""
+        """Advances the clocks and triggers one queue run on the relay."""
         self.wait_until_idle()
         expected = self.attempts() + self.queued()
         self.skip(seconds)
@@ -152,7 +152,7 @@ def test_all_mail_arrives_after_21_days(lab):
 
 
 def test_after_40_days_each_message_has_arrived_or_is_reported(lab):
-    """The relay's outbound port 25 is blocked, so neither bounces nor absence notices can leave."""
+    """The relay's outbound port 25 is blocked, so it cannot send bounces or outage notices."""
     lab.vps.sh(
         "nft 'add table ip provider; add chain ip provider out { type filter hook output priority 0; }; "
         "add rule ip provider out oif wan tcp dport 25 reject'"

@@ -1,9 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# boot.sh ROOT HOST TARGET CGROUP: runs as the first process of new namespaces, and becomes the systemd of the
-# system in ROOT, which is named HOST and starts TARGET. CGROUP becomes its root control group. What belongs
-# to the host's kernel is read-only or absent.
+# boot.sh ROOT HOST TARGET CGROUP: runs as PID 1 in new namespaces and execs systemd in ROOT, with host name
+# HOST, boot target TARGET and root cgroup CGROUP. Host kernel interfaces are read-only or hidden.
 set -e
 root=$1 host=$2 target=$3
 if [ $# = 4 ]; then
@@ -31,7 +30,7 @@ for name in null zero full random urandom tty net/tun; do
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
 ip link set lo up
-# Not chroot: whoever joins this mount namespace, or that of a container in it, would get the host's root.
+# With chroot, a process entering this mount namespace (or a nested container's) would see the host's root.
 cd "$root"
 pivot_root . .
 umount -l .

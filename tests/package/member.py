@@ -22,7 +22,7 @@ _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
 
 
 def commands_in(text):
-    """Returns (who, command) for each line with a prompt. A command goes on after a backslash."""
+    """Returns (host, command) for each line with a prompt, including backslash continuations."""
     return re.findall(r"^(\w+)# ((?:.*\\\n)*.*)$", text, re.M)
 
 
@@ -40,30 +40,30 @@ def records_in(output):
 
 
 class Member(System):
-    """Has Debian's Postfix, with the mailbox marta@NAME.example. Call log_in() next."""
+    """Runs Debian's Postfix with the mailbox marta@NAME.example. Call log_in() next."""
 
-    sendmail = "sendmail"  # of its mail server
+    sendmail = "sendmail"  # the command that submits mail
 
     def __init__(self, world, name, number, root, host=None, **options):
-        """`options` are those of System."""
+        """`options` are passed to System."""
         super().__init__(name, host or f"mail.{name}.example", root, **options)
         world.members[name] = self
         self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
         self.commands, self.transcript, self.key_line = set(), "", None
-        self.answers = {  # by the beginning of the question; any other with a default gets Enter
+        self.answers = {  # keyed by prompt prefix; other prompts get their default
             "If a friend sent you": "",
             "Allow this friend": "y",
             "Make these changes?": "y",
             "Restore this backup?": "y",
         }
-        if not os.path.islink(self.path("/etc/resolv.conf")):  # to the stub of systemd-resolved
+        if not os.path.islink(self.path("/etc/resolv.conf")):  # systemd-resolved uses a symlink
             self.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
         for path, text in {ROOT_KEY: world.signer.ds("."), ROOT_HINTS: LAB_HINTS}.items():
             self.sh(f"dpkg-divert --local --no-rename {path}")
             self.write(path, text)
 
     def connect(self):
-        """Gives it its public address. The bridge may still have the port of its last boot."""
+        """Attaches the public address, first removing any bridge port left from the previous boot."""
         sandbox.run("ip", "link", "delete", f"wan-{self.name}", check=False)
         attach(self, "wan", self.public)
 
@@ -81,11 +81,11 @@ class Member(System):
         self.restart_postfix()
 
     def move_server(self, output):
-        """Makes the change that `meshctl setup relay` has printed."""
+        """Applies the change printed by `meshctl setup relay`."""
         self.run_postfix_change(output)
 
     def sh_in_meshd_env(self, line, check=True):
-        """Runs a command line where meshd runs, but not at the operator's terminal."""
+        """Runs a command non-interactively wherever meshd runs: on the host or in its container."""
         return self.sh(line, check)
 
     def open_terminal(self):
@@ -130,9 +130,9 @@ class Member(System):
         return self.transcript[start:]
 
     def type(self, line, *expected):
-        """Types a command, and checks that its output has each expected text. Returns the output.
+        """Enters a command at the terminal and returns its output, which must contain each expected text.
 
-        `meshctl init` gets one more option, since the addresses for documentation are not public.
+        Adds --test-networks to `meshctl init`, since documentation addresses are not public.
         """
         self.commands.add(line)
         is_init = line.startswith("meshctl init")
@@ -142,11 +142,11 @@ class Member(System):
         for text in expected:
             assert text in " ".join(output.split()), f"{self.name}: no {text!r} after: {output}"
         if is_init or line == "meshctl key":
-            self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # after the echo of a paste
+            self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # skips an echoed paste
         return output
 
     def press_ctrl_c(self):
-        """For a command that another thread has typed."""
+        """Interrupts a command started by another thread."""
         os.write(self._terminal, b"\x03")
 
     def type_until(self, line, *expected):
@@ -166,9 +166,9 @@ class Member(System):
 
 
 class ImageMember(Member):
-    """Also has `engine`, which is podman or docker, and the archive of the image in /root."""
+    """A Member with `engine` (podman or docker) installed and the image archive in /root."""
 
-    server = "Postfix"  # its name among those that setup offers
+    server = "Postfix"  # the answer when setup asks which mail server is used
 
     def __init__(self, world, name, number, root, image, engine):
         super().__init__(world, name, number, root)
@@ -199,7 +199,7 @@ class ImageMember(Member):
 
 
 class ContainerMember(ImageMember):
-    """Its Postfix is in another container."""
+    """Runs Postfix in a separate container."""
 
     server = "container"
 
@@ -215,7 +215,7 @@ class ContainerMember(ImageMember):
 
 
 class EximMember(ImageMember):
-    """Has Debian's Exim in place of Postfix."""
+    """Runs Debian's Exim instead of Postfix."""
 
     server = "Exim"
 

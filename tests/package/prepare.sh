@@ -1,14 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns a minimal Debian, with the package in /root, into what the installer leaves: systemd and an MTA.
-# Only downloads the packages that the README installs, since the sandbox has no Internet.
-# The arguments name more packages to install.
+# Adds systemd and an MTA to a minimal Debian system that has our package in /root. Packages that the guides
+# install are only downloaded, for later use in the offline sandbox. Arguments are extra packages to install.
 set -e
 export DEBIAN_FRONTEND=noninteractive
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
-rm -f /etc/apt/apt.conf.d/docker-clean # copied from a host that is a container; it deletes downloads
+rm -f /etc/apt/apt.conf.d/docker-clean # inherited from container hosts; deletes downloads
 apt-get -qq update
 apt-get -qq -y --no-install-recommends install systemd-sysv iproute2 procps postfix "$@" >/dev/null
 rm /usr/sbin/policy-rc.d
@@ -17,7 +16,7 @@ ln -sf /dev/null /etc/systemd/system/systemd-networkd-wait-online.service
 apt-get -qq -y --download-only install /root/meshd_*.deb nsd postfix-lmdb libsasl2-modules >/dev/null
 apt-get -qq -y --download-only --no-install-recommends install \
 	nftables tinc wireguard-tools wireguard-go >/dev/null
-# For the hosts of the image. Only Debian 13 has a package docker-cli.
+# For hosts that run the image. The docker-cli package exists only in Debian 13.
 apt-get -qq -y --download-only --no-install-recommends install \
 	podman crun containernetworking-plugins iptables \
 	'^docker(.io|-cli|-compose)$' exim4-daemon-light >/dev/null

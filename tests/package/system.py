@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Machine that is a whole Debian under a real systemd: an overlay in memory over a root directory."""
+"""A Machine running a full Debian system under systemd, on an in-memory overlay of a root directory."""
 
 import contextlib
 import glob
@@ -48,10 +48,10 @@ RemainAfterExit=yes
 
 
 def clear_host_config(root):
-    """Leaves the host's packages, but none of its services enabled."""
+    """Removes the host's configuration and enabled services from `root`, keeping its packages."""
     for path in (path for pattern in _HOST_CONFIG for path in glob.glob(f"{root}/{pattern}")):
         (shutil.rmtree if os.path.isdir(path) and not os.path.islink(path) else os.unlink)(path)
-    sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot would enable them all
+    sandbox.write(f"{root}/etc/machine-id", f"{uuid.uuid4().hex}\n")  # a first boot enables all units
     sandbox.write(f"{root}/etc/resolv.conf", f"nameserver {RESOLVER}\n")
     sandbox.write(f"{root}{ROOT_HINTS}", LAB_HINTS)
     os.makedirs(f"{root}/var/home", exist_ok=True)
@@ -154,8 +154,8 @@ class System(Machine):
         self.sh("systemd-sysusers && systemctl daemon-reload")
 
     def reboot(self):
-        """Shuts the system down in order, and starts booting it again. It has a new, empty network."""
-        self.sh("systemctl start --no-block reboot.target", check=False)  # may not live to answer
+        """Shuts down cleanly and starts booting again in a new, empty network namespace."""
+        self.sh("systemctl start --no-block reboot.target", check=False)  # may be killed by the reboot
         self._holder.wait(sandbox.COMMAND_SECONDS)
         self.shut_down()
         self._boot()
@@ -174,7 +174,7 @@ class System(Machine):
         self.sh("systemctl restart postfix; postfix status || systemctl start postfix@-")
 
     def run_postfix_change(self, output):
-        """Runs the lines that meshctl has printed for the operator's own Postfix."""
+        """Runs the commands that meshctl printed for the operator's Postfix."""
         lines = re.findall(r"^  ((?:postconf|systemctl) .*)$", output, re.M)
         assert lines, output
         for line in lines:

@@ -150,7 +150,7 @@ def test_freedombox_receives_mail_on_its_own(world, box):
     check_inbound(world, box, "directly")
 
 
-def test_it_joins_a_relay(box, vps):
+def test_joins_relay(box, vps):
     vps.sh("systemctl disable --now postfix; rm /etc/postfix/main.cf")
     for member in (vps, box):
         member.run_long("apt install ./meshd_*.deb")
@@ -165,7 +165,7 @@ def test_it_joins_a_relay(box, vps):
         box.run_long(line)
 
 
-def test_as_a_home(world, box, vps):
+def test_receives_through_relay(world, box, vps):
     world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", ". MX 50 ")))
     box.type("meshctl check")
     check_inbound(world, vps, "through the VPS")
@@ -181,7 +181,7 @@ def test_behind_its_own_relay(world, box, vps):
     check_inbound(world, vps, "to the new port")
 
 
-def test_it_sends_through_the_exit(world, box):
+def test_sends_through_exit(world, box):
     record = re.search(r"\S+ TXT .*", box.sh("meshctl setup outbound --yes", check=False))[0]
     world.set_zone(DOMAIN, world.zones[DOMAIN].replace(OLD_SPF, f"{record}\n"))
     world.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
@@ -191,7 +191,7 @@ def test_it_sends_through_the_exit(world, box):
     check_outbound(world, "through the exit")
 
 
-def test_all_of_it_survives_a_reboot(world, box, vps):
+def test_setup_survives_reboot(world, box, vps):
     box.reboot()
     box.type_until("meshctl check", "mail is arriving")
     check_inbound(world, box, "rebooted, at its own relay")

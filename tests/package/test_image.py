@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The image under Docker, with its compose file, in front of the host's Exim or Postfix, or of a container.
+"""Runs the image with Docker Compose, in front of Exim or Postfix on the host, or another container.
 
-eva has the image, and is the only relay of paz, who has the package and is behind NAT. test_readme.py has the
-options, and the image under podman.
+eva runs the image and is the only relay for paz, who runs the package behind NAT. test_readme.py documents
+the options and covers podman.
 """
 
 import re
@@ -47,7 +47,7 @@ def wait_until_healthy(member):
 
 
 class InFront:
-    """A subclass gives the kind of eva's host, the VPN, and the VPN's program."""
+    """Subclasses set eva's host class, the VPN type and the VPN's process name."""
 
     @pytest.fixture(scope="class")
     def world(self, pytestconfig, image):
@@ -75,14 +75,14 @@ class InFront:
     def paz(self, world):
         return world.members["paz"]
 
-    def test_the_compose_file_starts_it(self, world, eva):
+    def test_compose_starts_container(self, world, eva):
         world.before = eva.sh(NETWORK_STATE)
         for line in re.findall(r"^    (docker .*)$", sandbox.read(SOURCE / "doc/how-to/container.md"), re.M):
-            eva.type(line.replace("docker compose", "docker-compose"))  # as Debian 12 names it
+            eva.type(line.replace("docker compose", "docker-compose"))  # its name in Debian 12
         wait_until_healthy(eva)
         assert "vpn_address" in re.sub(".\b", "", eva.sh_in_meshd_env("man meshd.conf"))
 
-    def test_it_refuses_a_volume_with_a_setup_from_1_0(self, eva):
+    def test_rejects_volume_set_up_by_1_0(self, eva):
         eva.sh("install -D /dev/null /root/old/etc/meshd/undo/out")
         files, name = eva.sh("find /root/old"), eva.sh("docker inspect -f '{{.Image}}' correomesh")
         output = eva.sh(f"! docker run --rm --network host --cap-add NET_ADMIN -v /root/old:/data {name}")
@@ -106,18 +106,18 @@ class InFront:
         paz.type_until("meshctl status", "mail is arriving")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
 
-    def test_her_server_writes_to_a_friend_whose_only_mx_is_her_own_address(self, eva, paz):
+    def test_local_server_reaches_friend_whose_only_mx_is_local_relay(self, eva, paz):
         eva.sh(f"echo 'Subject: from eva' | {eva.sendmail} -f marta@eva.example marta@paz.example")
         wait_until("it arrives", lambda: any("from eva" in each.text for each in mailbox_messages(paz)))
 
-    def test_it_publishes_beside_a_resolver_of_the_host(self, world, eva):
+    def test_publisher_coexists_with_host_resolver(self, world, eva):
         eva.sh("systemd-run --unit=resolver systemd-socket-activate --datagram -l 127.0.0.53:53 true")
         eva.type(f"meshctl config set pool {POOL}")
         eva.type("meshctl setup publisher", f"is serving {POOL}")
         assert world.dig(POOL, "SOA", eva.public)
         eva.sh("systemctl stop resolver")
 
-    def test_what_is_killed_starts_again(self, world, eva):
+    def test_killed_services_restart(self, world, eva):
         eva.sh_in_meshd_env(f"pkill -KILL -x 'meshd|meshd-ingress|master|nsd.*|{self.program}'")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
         wait_until_healthy(eva)
@@ -133,7 +133,7 @@ class InFront:
         wait_until("the rule is back", lambda: "lookup 109" in eva.sh("ip rule"))
 
     def test_a_stopped_relay_is_unhealthy_and_the_remedy_works(self, eva):
-        wait_until("Docker calls it healthy", lambda: "(healthy)" in eva.sh("docker ps"))
+        wait_until("Docker reports it healthy", lambda: "(healthy)" in eva.sh("docker ps"))
         eva.sh_in_meshd_env("sv stop /run/service/meshd-relay@*")
         assert "meshd-relay" in eva.sh_in_meshd_env(f"! {HEALTH_CHECK}")
         restart, log = "meshctl service restart relay", "meshctl service log relay"
@@ -142,7 +142,7 @@ class InFront:
         eva.type(restart)
         wait_until_healthy(eva)
 
-    def test_the_relays_log_is_on_no_disk_unless_that_is_set(self, world, eva):
+    def test_relay_log_is_on_disk_only_if_configured(self, world, eva):
         def stored():
             return eva.sh_in_meshd_env("grep -rl meshd-relay/smtpd /data/log", check=False)
 
@@ -159,17 +159,17 @@ class InFront:
         eva.sh_in_meshd_env("meshctl config unset relay_log && meshctl relay-config")
         wait_until("it is deleted", lambda: not stored())
 
-    def test_the_user_of_the_status_page_reads_no_key(self, eva):
+    def test_status_page_user_cannot_read_keys(self, eva):
         as_web = "setpriv --reuid meshd-web --regid meshd-web --init-groups"
         assert eva.sh_in_meshd_env(f"cd /; {as_web} find /etc/meshd/*/key /etc/meshd/*/*.pem -readable") == ""
 
-    def test_one_podman_run_copies_the_mail_of_a_dead_home(self, world, paz, pytestconfig, image):
+    def test_rescue_works_with_single_podman_run(self, world, paz, pytestconfig, image):
         (line,) = re.findall(
             r"^    (podman run .*\\\n.*)$", sandbox.read(SOURCE / "doc/how-to/outage.md"), re.M
         )
         laptop = ImageMember(world, "laptop", 13, pytestconfig.getoption("--debian")[-1], image, "podman")
         laptop.log_in()
-        laptop.install_packages("nftables")  # podman 5 recommends it, and needs it for a network of its own
+        laptop.install_packages("nftables")  # podman 5 needs it for bridge networks
         laptop.type("podman load -i correomesh-*.tar; install -d -o 4242 /srv/desk; cd /srv/desk")
         paz.sh("meshctl backup /var/tmp/paz.tar")
         shutil.copy(paz.path("/var/tmp/paz.tar"), laptop.path("/srv/desk/luz.tar"))
@@ -247,7 +247,7 @@ class TestPostfix(InFront):
 class TestContainer(InFront):
     host, vpn, program = ContainerMember, "tinc", "tincd"
 
-    def test_docker_proxy_is_noticed_when_it_hides_the_senders(self, eva):
+    def test_detects_docker_proxy_hiding_clients(self, eva):
         assert "docker-proxy" not in eva.type("meshctl check")
         eva.sh("iptables -t nat -F")
         eva.type_until("meshctl check", "docker-proxy")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The package --deb under a real systemd, from installation to purge.
+"""Tests the --deb package under systemd, from installation to purge.
 
-The system is --debian, or else the host's own, under an overlay. It must have Postfix.
+Runs on an overlay of --debian, or of the host by default. That system must have Postfix installed.
 """
 
 import json
@@ -40,7 +40,7 @@ def debian(pytestconfig):
         system.wait_until_booted()
         sandbox.on_failure(lambda: system.sh(DIAGNOSTICS, check=False))
         system.sh("ip address add 10.66.0.11/24 dev lo; rm -rf /etc/meshd /var/lib/meshd")
-        # Its public address is a router's, as behind NAT.
+        # The public address belongs to a router, as with NAT.
         system.sh("ip link add lan up type veth peer name router; ip link set router up")
         system.sh("ip route add 203.0.113.11 dev lan")
         system.configure_postfix("ana.example")
@@ -91,7 +91,7 @@ def test_meshd_feeds_the_watchdog(debian):
         f"/run/systemd/system/{UNIT}.service.d/x.conf", f"[Service]\nWatchdogSec={WATCHDOG_SECONDS}\n"
     )
     debian.sh(f"systemctl daemon-reload; systemctl restart {UNIT}")
-    time.sleep(2.5 * WATCHDOG_SECONDS)  # the test is that nothing happens
+    time.sleep(2.5 * WATCHDOG_SECONDS)  # nothing should happen, so we cannot poll
     assert debian.sh(f"systemctl show -p NRestarts {UNIT}") == "NRestarts=0\n"
 
 
@@ -99,7 +99,7 @@ def test_the_relay_gets_port_25_once_the_operator_has_moved_postfix(debian):
     debian.sh("meshctl domain add ana.example")
     output = debian.sh("meshctl setup relay --yes", check=False)
     assert postfix_settings(debian) == debian.original_settings
-    with smtp.Session("127.0.0.1", machine=debian):  # its smtpd(8) would keep the port over a reload
+    with smtp.Session("127.0.0.1", machine=debian):  # this smtpd(8) would hold the port across a reload
         debian.run_postfix_change(output)
         settings = postfix_settings(debian)
         debian.sh("meshctl setup relay --yes")
@@ -155,11 +155,11 @@ def ingress_status(debian):
 
 def test_the_ingress_reaches_the_mail_server(debian):
     expected = {"is_listening": True, "server": "ok", "visibility": "visible"}
-    wait_until("the ingress is well", lambda: expected.items() <= ingress_status(debian).items())
+    wait_until("the ingress is healthy", lambda: expected.items() <= ingress_status(debian).items())
     assert debian.sh("meshctl quarantine") == "The quarantine is empty.\n"
 
 
-def test_a_sender_hears_the_mail_server_through_the_relay(debian):
+def test_relay_passes_mail_server_replies_to_sender(debian):
     def reply_to(recipient):
         return smtp.rcpt(recipient, to="10.66.0.11", machine=debian)
 
@@ -173,7 +173,7 @@ def test_the_sandboxed_guard_frees_a_session_for_a_waiting_client(debian):
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
-def test_those_that_carry_mail_cannot_read_the_secret_key(debian, user):
+def test_ingress_and_milter_cannot_read_secret_key(debian, user):
     as_user = f"setpriv --reuid {user} --regid {user} --init-groups"
     for path in ("/etc/meshd/libre/key", "/var/lib/meshd/libre/state.db"):
         debian.sh(f"test -e {path} && {as_user} test ! -r {path}")
@@ -204,7 +204,7 @@ def test_the_mta_works_after_a_purge(debian):
     wait_until("the message is delivered", lambda: "hola" in debian.sh(read_mail, check=False))
 
 
-def test_undo_removes_the_relay_and_prints_the_way_back(debian):
+def test_undo_removes_relay_and_prints_rollback(debian):
     debian.run_postfix_change(debian.sh("sh /etc/meshd/undo.sh"))
     assert debian.sh("find /etc /var/spool -maxdepth 1 -name meshd-relay") == ""
     assert postfix_settings(debian) == debian.original_settings

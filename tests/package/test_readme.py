@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the commands for two friends, a pool and a restore from the guides, on fresh systems.
+"""Runs the documented commands for two friends, a pool and a restore on fresh systems.
 
-ana and rosa have the package under systemd. luz has the image under podman, in front of a Postfix in another
-container. Only records that meshctl prints go into DNS. A sender who checks DANE writes to all of them from
-the first step to the last.
+ana and rosa run the package under systemd. luz runs the image under podman, in front of Postfix in another
+container. Only records that meshctl prints are published. A DANE-validating sender mails them throughout.
 
-Each --debian is a system with an MTA, without a VPN, and with the package in /root. --image is the archive of
+Each --debian is a system with an MTA, no VPN, and the package in /root. --image is the archive built by
 dev/image. dev/platforms creates them.
 """
 
@@ -38,9 +37,9 @@ POOL_PAGE = "doc/how-to/pool.md"
 CONTAINER_PAGE = "doc/how-to/container.md"
 OPERATIONS_PAGE = "doc/how-to/operations.md"
 PUBLISHERS = ("ana", "rosa")
-COMMANDS_MAX = 7  # different ones, besides the change to one's own mail server that setup prints
+COMMANDS_MAX = 7  # distinct commands, excluding the mail server changes that setup prints
 SEND_INTERVAL_SECONDS = 10
-SUCCESS = {  # by the beginning of a command: what it prints if it has worked
+SUCCESS = {  # command prefix: expected output on success
     "apt install": "Setting up",
     "podman load": "Loaded image",
     "podman exec": "correomesh#",
@@ -127,7 +126,7 @@ class Friends(World):
         wait_until("all are connected", lambda: all(map(is_connected, self.members.values())), SECONDS, 2)
 
     def wait_until_queued(self, name):
-        """Sends to a new address of a member, until a friend has queued such a message. Returns it."""
+        """Mails a unique address at this member until a friend queues a message. Returns the address."""
         recipient = f"marta+{len(self.mail.sent)}@{name}.example"
         friends = [member for member in self.members.values() if member.name != name]
 
@@ -167,7 +166,7 @@ def test_ana_invites_luz(friends):
     friends.wait_until_connected()
 
 
-def test_claim_the_domain_and_relay(friends):
+def test_add_domains_and_set_up_relays(friends):
     friends.run(step("### 3. Add domains"))
     friends.wait_for_all_mail()
 
@@ -180,7 +179,7 @@ def test_add_the_records(friends):
     friends.wait_until_green()
 
 
-def test_that_took_few_commands(friends):
+def test_setup_stays_within_command_limit(friends):
     for member in friends.members.values():
         assert len(member.commands) <= COMMANDS_MAX, member.commands
 
@@ -231,7 +230,7 @@ def test_move_the_mx(friends):
         friends.set_zone(domain, re.sub(r".* MX 50 .*\n", "", friends.zones[domain]) + records[0])
     for member in friends.members.values():
         wait_until(
-            f"{member.name} sets no address by hand",
+            f"{member.name} has moved to the pool",
             lambda: "The pool " not in member.type("meshctl check", "mail is arriving"),
             SECONDS,
             interval=4,
@@ -246,7 +245,7 @@ def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
     for member in friends.members.values():
         verified = rf"Verified TLS connection established to \w+\.{POOL}\[{member.public}\]"
         wait_until(
-            f"DANE holds at {member.name}",
+            f"the sender verifies {member.name} with DANE",
             lambda: re.search(verified, friends.external.read("/var/log/mail.log")),
             SECONDS,
         )
@@ -257,7 +256,7 @@ def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
 
 
 class Sidecar:
-    """Runs this host's programs in the network of a member, which so needs no Prometheus of its own."""
+    """Runs host programs in a member's network namespace, so the member does not need Prometheus."""
 
     def __init__(self, member):
         self._machine, self._network = Machine("monitor", "monitor.example"), f"/proc/{member.pid}/ns/net"
@@ -267,7 +266,7 @@ class Sidecar:
         return self._machine.run("nsenter", f"--net={self._network}", "sh", "-c", line)
 
 
-def test_an_outage_is_bridged_and_shown(friends):
+def test_outage_is_reported_and_loses_no_mail(friends):
     luz = friends["luz"]
     luz.type("meshctl setup web", "Done.")
     luz.sh(f"podman stop {container.NAME}")
@@ -283,14 +282,14 @@ def test_an_outage_is_bridged_and_shown(friends):
 
 
 def drain_postfix(member):
-    """Stops its own Postfix with an empty queue, whose loss would be none of correomesh's."""
+    """Stops the member's Postfix from listening and drains its queue, which correomesh cannot protect."""
     member.sh("postconf -e master_service_disable=inet")
     member.start_server()
     wait_until("its queue is empty", lambda: not member.sh("postqueue -f; postqueue -j"))
 
 
 def test_a_bare_machine_replaces_a_dead_one(friends):
-    """What a relay has queued dies with its disk, so the machine dies when its queues are empty."""
+    """Queued mail is lost with the disk, so the queues are drained first."""
     old, saved = friends["ana"], f"{sandbox.SCRATCH}/saved"
     friends.run(step("## Back up", OPERATIONS_PAGE))
     old.sh("ip link delete wan")
@@ -322,7 +321,7 @@ def test_it_works_after_a_reboot(friends):
 # --- The end ---
 
 
-def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
+def test_all_mail_arrived_with_original_client_address(friends):
     friends.stop_sending()
     friends.wait_for_all_mail()
     for number, mailboxes in friends.mail.delivered().items():
@@ -333,7 +332,7 @@ def test_each_message_has_reached_its_mailbox_from_the_senders_address(friends):
 
 
 def test_every_documented_command_was_run(friends):
-    """tests/systemd/test_home_and_vps.py types those of the other story."""
+    """tests/systemd/test_home_and_vps.py covers the other walkthrough."""
     pages = ("README.md", GETTING_STARTED, CONTAINER_PAGE, OPERATIONS_PAGE, POOL_PAGE)
     commands = commands_in("".join(sandbox.read(SOURCE / page) for page in pages))
     assert friends.typed == set(commands) - set(step("## Home server and VPS"))

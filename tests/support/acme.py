@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A certificate authority for the World: Pebble, Let's Encrypt's test server, at the registrar."""
+"""A certificate authority for the World: Pebble, Let's Encrypt's test server, running on the registrar."""
 
 import json
 
@@ -35,7 +35,7 @@ def trust(machine, certificates):
 
 
 def start(world):
-    """Starts the CA, which validates by http-01. The external sender and all present members trust it."""
+    """Starts the CA, which uses http-01 validation. The external sender and existing members trust it."""
     registrar = world.registrar
     own = create_web_certificate(registrar, "/etc/pebble", "ns.example")
     registrar.write("/etc/pebble/config", json.dumps({"pebble": _CONFIG}))

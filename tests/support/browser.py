@@ -46,9 +46,9 @@ class Browser:
 
     def _receive(self):
         while b"\0" not in self._input:
-            assert select.select([self._process.stdout], [], [], COMMAND_SECONDS)[0], "Chromium hangs"
+            assert select.select([self._process.stdout], [], [], COMMAND_SECONDS)[0], "Chromium timed out"
             data = self._process.stdout.read(1 << 20)
-            assert data, "Chromium has ended"
+            assert data, "Chromium exited"
             self._input += data
         text, _, self._input = self._input.partition(b"\0")
         self._events.append(json.loads(text))

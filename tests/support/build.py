@@ -6,11 +6,11 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 UNPACKED = SOURCE / "build/beside"  # the packages of dev/packages.beside, one directory each
-CORES = len(os.sched_getaffinity(0))  # that this process may use
+CORES = len(os.sched_getaffinity(0))  # available to this process
 
 
 class Build:
-    """A build directory of meson. All paths are absolute strings."""
+    """A meson build directory. All paths are absolute strings."""
 
     def __init__(self, directory):
         self.directory = str(Path(directory).resolve())
@@ -18,7 +18,7 @@ class Build:
     def path(self, name):
         """Returns the path of a build product, such as "agent/meshd". Fails if it is not built."""
         path = Path(self.directory, name)
-        assert path.exists(), f"{path} is missing: build it, or name another directory with --build"
+        assert path.exists(), f"{path} is missing: build it, or select another directory with --build"
         return str(path)
 
     @property

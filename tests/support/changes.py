@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks git what differs between a revision and the working tree. Files that git does not know yet count."""
+"""Lists the changes between a git revision and the working tree, including untracked files."""
 
 import re
 import subprocess
@@ -13,7 +13,7 @@ SINCE_HELP = "default: HEAD, or HEAD~ if everything is committed"
 def _git(*arguments):
     done = subprocess.run(("git", *arguments), cwd=SOURCE, stdout=subprocess.PIPE, text=True)
     if done.returncode != 0:
-        sys.exit(f"git {' '.join(arguments)} has failed.")
+        sys.exit(f"git {' '.join(arguments)} failed.")
     return done.stdout
 
 
@@ -36,7 +36,7 @@ def files(since):
 
 
 def default_revision():
-    """Returns the revision before the work in hand: what is not committed, or else the last commit."""
+    """Returns HEAD if there are uncommitted changes, and HEAD~ otherwise."""
     return "HEAD" if files("HEAD") else "HEAD~"
 
 

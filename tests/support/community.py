@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A community in the World. Its operators type the commands of the README.
+"""A community in the World, operated with the documented commands.
 
-Results are observed from outside: in mailboxes, in DNS answers and in the output of meshctl.
+Results are observed from outside: in mailboxes, DNS answers and meshctl output.
 """
 
 import json
@@ -13,13 +13,13 @@ from tests.support import sandbox
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL, POOL_PARENT, PUBLIC_NETWORK, PUBLIC_NETWORK6, USERS, World
 
-SECONDS = 240  # limit for what meshd does by itself, on a busy machine
+SECONDS = 240  # timeout for meshd's background work on a busy machine
 CONF = f"/etc/meshd/{NET}/meshd.conf"
 INGRESS = f"meshd-ingress@{NET}"
 RELAY = f"meshd-relay@{NET}"
-RELAY_CONFIG = f"/etc/meshd-relay/{NET}"  # for the option -c of Postfix's tools
+RELAY_CONFIG = f"/etc/meshd-relay/{NET}"  # for the -c option of Postfix tools
 RELAY_LOG = f"/var/log/{RELAY}.log"
-UNITS = f"meshd@{NET} {INGRESS}"  # what every member runs
+UNITS = f"meshd@{NET} {INGRESS}"  # the units that every member runs
 
 _MAIN_CF = "/etc/postfix/main.cf"
 _BACKUP = "/var/home/copy"
@@ -39,17 +39,17 @@ _DIAGNOSTICS = (
 
 
 def with_yes_flag(line):
-    """Returns a command line in which `meshctl setup` does not wait for the operator's yes."""
+    """Adds --yes to each `meshctl setup` in a command line so that it does not prompt."""
     return re.sub(r"(meshctl setup [\w-]+)(?![\w-]| --)", r"\1 --yes", line)
 
 
 def finding_names(finding):
-    """Returns what a test may call a finding of `status`: "CODE", or "CODE/DETAIL" for one of its cases."""
+    """Returns the two names that match a finding in tests: "CODE" and "CODE/DETAIL"."""
     return [finding["code"], f"{finding['code']}/{finding.get('detail', '')}"]
 
 
 class Community(World):
-    """`vpn`: see World.add_machine(). `on_command` is called with the arguments and result of type()."""
+    """For `vpn`, see World.add_machine(). `on_command` is called with the arguments and result of run()."""
 
     def __init__(self, build, vpn="tinc", on_command=lambda name, line, output: None):
         super().__init__()
@@ -57,10 +57,10 @@ class Community(World):
         sandbox.on_failure(self.diagnostics)
 
     def __getitem__(self, name):
-        """Returns the machine of a member, or with "external" that of the external sender."""
+        """Returns a member's machine, or the external sender's for "external"."""
         return self.external if name == "external" else self.members[name]
 
-    # --- what operators do ---
+    # --- operator actions ---
 
     def run(self, name, line):
         """Runs a command line as a member's operator; the demo shows it. Returns the output."""
@@ -69,10 +69,10 @@ class Community(World):
         return output
 
     def join(self, name, number, *options):
-        """Returns a new machine on which `meshctl init` has run with these further options."""
+        """Adds and returns a machine, after running `meshctl init` with these extra options."""
         machine = self.add_machine(name, number, self._vpn)
         if "--public-address" not in " ".join(options):
-            options += ("--public-address ''",)  # or init would detect it
+            options += ("--public-address ''",)  # prevents autodetection
         self.init(name, f"--vpn-address {machine.vpn}", *options)
         return machine
 
@@ -83,7 +83,7 @@ class Community(World):
         self.run(name, " ".join((init, *options, f"--test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'")))
 
     def configure(self, name, setting, value):
-        """Replaces a setting in a member's meshd.conf, or with None removes it. meshd notices by itself."""
+        """Replaces a setting in meshd.conf, or removes it if `value` is None. meshd reloads automatically."""
         addition = f" -e '$a {setting} {value}'" if value is not None else ""
         self.run(name, f"sed -i{addition} -e '/^{setting} /d' {CONF}")
 
@@ -97,9 +97,9 @@ class Community(World):
             self.run(other, f"meshctl friend add --allow '{self.key_line(name)}'")
 
     def setup_relay(self, name):
-        """Makes the member a relay. If its Postfix has port 25, types the lines that setup prints for it.
+        """Makes the member a relay, running the printed commands to move Postfix off port 25 if needed.
 
-        Claim the member's domains first. Without any, its Postfix is left to programs on that machine.
+        Add the member's domains first. If it has none, its Postfix is restricted to loopback.
         """
         machine = self[name]
         if not self.query(name, "domain list") and Path(machine.path(_MAIN_CF)).exists():
@@ -121,7 +121,7 @@ class Community(World):
         return output
 
     def add_relay(self, name, number, *friends):
-        """Returns a new machine without a mail server, which has joined these friends and relays."""
+        """Adds and returns a relay with these friends and no mail server."""
         machine = self.add_machine(name, number, self._vpn)
         machine.unconfigure_postfix()
         self.init(name, f"--vpn-address {machine.vpn} --public-address {machine.public}")
@@ -130,7 +130,7 @@ class Community(World):
         return machine
 
     def tune_relay(self, name, *parameters):
-        """Sets parameters in the template of a relay's main.cf, and has the relay use them."""
+        """Sets parameters in a relay's main.cf template and applies them."""
         self[name].run("postconf", "-c", "/usr/local/share/meshd/instance", "-e", *parameters)
         self[name].sh("meshctl relay-config")
 
@@ -140,7 +140,7 @@ class Community(World):
         self.set_zone(POOL_PARENT, "".join(records))
 
     def host_domains(self, name, *domains, system_users=False):
-        """Gives a member mailboxes, and domains whose MX is the member's own server, as before it joined."""
+        """Creates mailboxes and zones for these domains, with the MX pointing directly to the member."""
         self.add_mailboxes(name, *domains, system_users=system_users)
         for domain in domains:
             self.set_zone(domain, f"@ MX 10 mail\nmail A {self[name].public}\n")
@@ -169,7 +169,7 @@ class Community(World):
         return SimpleNamespace(data=Path(self[name].path(_BACKUP)).read_bytes(), commands=commands)
 
     def restore(self, name, number, backup, prepare=lambda: None):
-        """Adds a machine, calls `prepare`, and types the backup's commands but for the last, the doctor."""
+        """Adds a machine, calls `prepare`, and runs the restore commands except the final `doctor`."""
         machine = self.add_machine(name, number, "none" if self._vpn == "tinc" else self._vpn)
         machine.install(self.build)
         prepare()
@@ -185,23 +185,23 @@ class Community(World):
         old.sh(f"ip link delete wan; ip link delete {NET}", check=False)
         self.restore(name, int(old.public.split(".")[-1]), backup, prepare)
 
-    # --- what can be observed ---
+    # --- observations ---
 
     def query(self, name, command):
         """Returns the parsed output of `meshctl --json COMMAND`."""
         return json.loads(self[name].sh(f"meshctl --json --explain {command}"))
 
     def status(self, name, as_root=False):
-        """Returns the JSON of `status`, as a user in the group meshd sees it.
+        """Returns the parsed status, by default as an unprivileged user in the meshd group.
 
-        For root, meshctl also examines the machine, and may then know a better remedy. That starts dozens of
-        processes, so don't poll with it.
+        As root, meshctl also inspects the machine and may find a better remedy. That starts dozens of
+        processes, so avoid it when polling.
         """
         user = "" if as_root else _AS_MONITORING_USER
         return json.loads(self[name].sh(f"{user} meshctl --json --explain status"))
 
     def check(self, name):
-        """Has meshd run its tests now. Returns their result, like status() and as cheaply."""
+        """Runs `meshctl check` as an unprivileged user. Returns the same format as status()."""
         return json.loads(self[name].sh(f"{_AS_MONITORING_USER} meshctl --json --explain check"))
 
     def member(self, name, other):
@@ -229,23 +229,23 @@ class Community(World):
         )
 
     def published_relays(self, name, server=None):
-        """Returns the members whose addresses a name server (default: ana's) has for this member's MX."""
+        """Returns the relays that a name server (default: ana's) lists for this member's MX host."""
         addresses = self.dig(self.mx(name), "A", server or self["ana"].public)
         names = {machine.public: machine.name for machine in self.members.values()}
         return sorted(names.get(address, address) for address in addresses)
 
     def wait_for_relays(self, name, relays, server=None, seconds=SECONDS):
-        """Waits until published_relays() are exactly these. The resolver follows up to a minute later."""
+        """Waits until published_relays() matches `relays`. The resolver may lag by up to a minute."""
 
         def are_published():
             published = self.published_relays(name, server)
-            assert published == sorted(relays), f"they are {published}"
+            assert published == sorted(relays), f"got {published}"
             return True
 
         wait_until(f"{name}'s relays in DNS are {relays}", are_published, seconds, interval=1)
 
     def wait_for_output(self, name, line, text, seconds=SECONDS):
-        """Repeats a command until its output has this text, however it is wrapped. Returns the output."""
+        """Repeats a command until its output contains `text`, ignoring line wrapping. Returns the output."""
 
         def has_text():
             output = self[name].sh(line, check=False)
@@ -269,7 +269,7 @@ class Community(World):
         ]
 
     def wait_for_finding(self, name, code, seconds=SECONDS):
-        """Returns the member's first finding with this code as root sees it, once there is one."""
+        """Waits for a finding with this code and returns it as root sees it."""
 
         def find(as_root):
             findings = self.findings(name, as_root)
@@ -281,9 +281,9 @@ class Community(World):
         return wait_until(what, lambda: find(as_root=False) and find(as_root=True), seconds, interval=1)
 
     def wait_until_mail_arrives(self, name):
-        """Waits until a member's status says that mail arrives for all its domains.
+        """Waits until status reports that mail is arriving for all of the member's domains.
 
-        No relay awaits its first canary then, so the member's choice of relays has settled.
+        Also waits for every relay's first canary, so that the relay selection is stable.
         """
 
         def arrives():
@@ -293,7 +293,7 @@ class Community(World):
             assert not any(relay["standing"] == "untested" for relay in relays), relays
             return True
 
-        wait_until(f"{name}'s status says that mail arrives", arrives, SECONDS, interval=1)
+        wait_until(f"{name}'s status reports that mail is arriving", arrives, SECONDS, interval=1)
 
     def diagnostics(self):
         """Returns the status and the logs of all machines."""

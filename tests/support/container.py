@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mail server in a real container, on a bridge with a published port, as the mail suites run."""
+"""A mail server in a real container, with a bridge network and a published port like most mail suites."""
 
 from tests.support import smtp
 from tests.support.sandbox import wait_until
@@ -31,7 +31,7 @@ def configure_podman(machine):
 
 
 def containerize_postfix(machine, engine="podman"):
-    """Makes an image of the machine's Postfix as it is configured. The machine itself then has no MTA."""
+    """Builds an image from the machine's configured Postfix and disables Postfix on the machine."""
     configure_podman(machine)
     machine.sh("systemctl stop postfix; postconf -F '*/*/chroot=n'")
     machine.run("sh", "-ec", _IMPORT, engine)
@@ -39,7 +39,7 @@ def containerize_postfix(machine, engine="podman"):
 
 
 def start(machine, port, engine="podman"):
-    """Starts the container anew, with its port 25 published at `port`. Its mailboxes are the machine's."""
+    """Recreates the container, publishing its port 25 on `port`. Mailboxes are shared with the machine."""
     machine.sh(f"{engine} stop --time 0 {NAME}; {engine} rm {NAME}", check=False)
     volumes = "-v /usr:/usr:ro -v /var/home:/var/home"
     master = "/usr/lib/postfix/sbin/master -i"
@@ -51,4 +51,4 @@ def start(machine, port, engine="podman"):
         except OSError:
             return False
 
-    wait_until("the container's server greets", greets)
+    wait_until("the container sends an SMTP greeting", greets)

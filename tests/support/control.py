@@ -35,7 +35,7 @@ class ControlSocket(socketserver.UnixStreamServer):
         self.reply = json.dumps({"result": result}).encode() + b"\n"
 
     def answer_to(self, command, *results):
-        """Gives these results in turn, and then always the last. Other commands no longer get .reply."""
+        """Replies to `command` with these results in order, repeating the last. Disables .reply."""
         self.results[command] = list(results)
 
     def calls(self):

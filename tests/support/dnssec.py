@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""DNSSEC for the World: a signed root, validating resolvers, and senders who check DANE.
+"""DNSSEC for the World: a signed root, validating resolvers, and senders that check DANE.
 
-sign_world() can be called at any time. From then on the registrar signs all its zones, and every machine
-trusts its root key in place of the Internet's.
+sign_world() can be called at any time. From then on, the registrar signs all its zones and every machine
+trusts its root key instead of the real one.
 """
 
 import re
@@ -19,7 +19,7 @@ DAY = 86400
 
 
 class Signer:
-    """Signs the registrar's zones. The signatures also hold for a clock that is off by two months."""
+    """Signs the registrar's zones. The signatures tolerate two months of clock skew."""
 
     def __init__(self, registrar):
         self._registrar = registrar
@@ -36,7 +36,7 @@ class Signer:
         return self._registrar.read(f"{self._key(zone)}.ds")
 
     def sign(self, zone, path, children):
-        """Adds the DS records of these zones to a zone file, and replaces it by its signed form."""
+        """Adds the children's DS records to a zone file and signs it in place."""
         self._registrar.write(path, self._registrar.read(path) + "".join(map(self.ds, children)))
         validity = ("-i", str(int(time.time()) - 60 * DAY), "-e", str(int(time.time()) + 60 * DAY))
         self._registrar.run("ldns-signzone", *validity, "-n", "-t", "0", "-f", path, path, self._key(zone))
@@ -47,7 +47,7 @@ class Signer:
 
 
 def sign_world(world):
-    """Signs the root and all zones below it but the pool. The resolver begins to validate."""
+    """Signs the root and all zones below it except the pool, and enables validation in the resolver."""
     world.signer = Signer(world.registrar)
     for machine in (world.registrar, *world.members.values()):
         world.signer.install_anchor(machine)
@@ -76,7 +76,7 @@ def delete_records(world, *records):
 
 
 def pool_state(community, name):
-    """Returns what `meshctl --json dnssec` says of the pool, after a new lookup."""
+    """Returns the pool's entry in `meshctl --json dnssec`, which triggers a fresh lookup."""
     return community.query(name, "dnssec")["pools"][0]
 
 
@@ -90,7 +90,7 @@ def wait_for_step(community, name, step):
 
 
 def wait_for_ds(community, name, count):
-    """Returns the `count` DS records that `meshctl dnssec` prints. After a timeout it prints fewer."""
+    """Waits for `meshctl dnssec` to print `count` DS records and returns them. Lookups can time out."""
 
     def printed():
         output = community.run(name, "meshctl dnssec")
@@ -103,7 +103,7 @@ def wait_for_ds(community, name, count):
 def wait_for_keys(community, publishers, count):
     """Waits until the name server of each publisher serves this many DNSKEY records."""
     for name in publishers:
-        pool_state(community, name)  # sooner than its next poll
+        pool_state(community, name)  # forces an immediate lookup
     for name in publishers:
         server = community[name].public
         wait_until(f"{name} serves {count} keys", lambda: len(community.dig(POOL, "DNSKEY", server)) == count)
@@ -122,7 +122,7 @@ def turn_on(community, *publishers):
 
 
 class Resolvers:
-    """Unbound, BIND and PowerDNS Recursor on one machine. Each validates by itself."""
+    """Unbound, BIND and PowerDNS Recursor on one machine, each validating independently."""
 
     ADDRESSES = {"unbound": "203.0.113.51", "named": "203.0.113.52", "pdns-recursor": "203.0.113.53"}
 
@@ -154,7 +154,7 @@ class Resolvers:
         )
 
     def restart(self):
-        """Starts them with empty caches."""
+        """Restarts the resolvers with empty caches."""
         self.machine.sh(f"systemctl restart {' '.join(self.ADDRESSES)}")
 
     def secure_answers(self, questions):
@@ -189,7 +189,7 @@ def make_postfix_check_dane(machine):
 
 
 def add_exim_sender(address):
-    """Returns a machine with Exim as Debian configures it, which is to check DANE."""
+    """Returns a machine with Debian's default Exim configuration, which checks DANE."""
     machine = Machine("exim", "exim.outside.example")
     attach(machine, "wan", address)
     machine.install_exim()

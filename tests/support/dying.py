@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kills one child process of a shell script at a time, as the kernel does when memory runs out."""
+"""Simulates the OOM killer by killing a shell script's child processes, one per run."""
 
 import os
 import shutil
@@ -17,9 +17,9 @@ exec {path} "$@"
 
 
 def environments(directory):
-    """Yields variables for one undisturbed run, and then for one run per command that it has executed.
+    """Yields an environment for a clean run, then one for each command that the clean run executed.
 
-    VICTIM is the command that dies, or "" in the first run.
+    VICTIM is the command to kill, or "" for the clean run.
     """
     log = Path(directory, "commands")
     sandbox.write(str(log), "", 0o666)

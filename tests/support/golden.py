@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares output with a saved file. With UPDATE_SCREENS=1 it writes the file; then read the diff."""
+"""Compares output with a golden file. UPDATE_SCREENS=1 rewrites the file; review the diff afterward."""
 
 import difflib
 import os
@@ -14,6 +14,6 @@ def assert_golden(path, screens):
 
 
 def changed_lines(before, after):
-    """Returns the lines that have gone and come, after "-" and "+"."""
+    """Returns the removed and added lines, prefixed with "-" and "+"."""
     lines = list(difflib.unified_diff(before.splitlines(), after.splitlines(), n=0))[2:]
     return "".join(f"{line}\n" for line in lines if not line.startswith("@@"))

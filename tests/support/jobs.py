@@ -12,10 +12,7 @@ def run_job(machine, name, **request):
 
 
 def route(line):
-    """Returns a route of set-routes, for "DOMAIN STATE ADDRESS PORT PIN,PIN [SIZE_LIMIT]".
-
-    A "-" stands for none.
-    """
+    """Parses "DOMAIN STATE ADDRESS PORT PIN,PIN [SIZE_LIMIT]" into a set-routes entry. "-" means none."""
     domain, state, address, port, pins, *size_limit = line.split()
     home = {"port": int(port) if port.isdigit() else port, "pins": [] if pins == "-" else pins.split(",")}
     return {

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One of several hosts in a sandbox.
 
-A machine has a network, a host name, and an /etc, /var, /run, /tmp and /usr/local of its own, like a
-Debian system on which the packages have just been installed. It shares the other directories with the
-host, and does not write to them. The scripts in machine/ run inside it.
+A machine resembles a fresh Debian install, with a private network, host name, /etc, /var, /run, /tmp and
+/usr/local. Other directories are shared with the host and never written. The scripts in machine/ run inside.
 """
 
 import contextlib
@@ -28,7 +27,7 @@ ENVIRONMENT = (
     "MESHD_SHARE=/usr/local/share/meshd",
 )
 
-# These commands exit with 1 or 2 when they have worked, and have found a problem.
+# For these commands, exit status 1 or 2 reports a health problem rather than a failure to run.
 _ENDS_WITH_REPORT = re.compile(r"meshctl( --json| --explain| --net \S+)* (status|check)( [\w.-]+)*'?$")
 
 
@@ -38,7 +37,7 @@ def _join_network(namespace):
 
 
 class Machine:
-    """`name` is short, for reports; `host` is the full host name, of which the kernel has the first label."""
+    """`name` is a short label for reports. `host` is the FQDN; its first label is the kernel host name."""
 
     _network_pid = None  # see share_network()
 
@@ -57,7 +56,7 @@ class Machine:
         return sandbox.read(f"/proc/{self.pid}/comm") == "sleep\n"
 
     def _prefix(self):
-        """Returns the arguments that make the command after them run on this machine."""
+        """Returns the argv prefix that runs a command on this machine."""
         namespaces = (f"--net={self._network_path()}", "--mount", "--uts")
         return ["nsenter", "--target", str(self.pid), *namespaces, "env", "-i", *ENVIRONMENT]
 
@@ -65,11 +64,11 @@ class Machine:
         return f"/proc/{self._network_pid or self.pid}/ns/net"
 
     def share_network(self, pid):
-        """Gives programs that start from now on the network of that process, such as a container's."""
+        """Runs all later programs in the network namespace of `pid`, such as a container's."""
         self._network_pid = pid
 
     def path(self, path):
-        """Returns the path at which the test sees one of the machine's files."""
+        """Translates a path on the machine into one that the test process can open."""
         return f"/proc/{self.pid}/root{path}"
 
     def read(self, path):
@@ -87,7 +86,7 @@ class Machine:
         return done.stdout
 
     def sh(self, line, check=True):
-        """Runs a shell command line; otherwise like run(). A report of ill health is no failure."""
+        """Like run(), for a shell command line. An unhealthy `meshctl status` or `check` is not a failure."""
         if _ENDS_WITH_REPORT.search(line):
             line += "; [ $? -lt 3 ]"
         return self.run("sh", "-c", line, check=check)
@@ -103,7 +102,7 @@ class Machine:
 
     @contextlib.contextmanager
     def network(self):
-        """Moves the calling thread into the machine's network. Sockets made meanwhile stay there."""
+        """Enters the machine's network namespace for the block. Sockets created there stay in it."""
         with open("/proc/thread-self/ns/net", "rb") as own, open(self._network_path(), "rb") as other:
             _join_network(other)
             try:
@@ -128,5 +127,5 @@ class Machine:
         os.remove(self.path("/etc/postfix/main.cf"))
 
     def install_exim(self, *domains):
-        """Replaces Postfix by an Exim that has mailboxes for these domains. Does not start it."""
+        """Replaces Postfix with Exim, configured for these domains but not started."""
         self.run(f"{SCRIPTS}/install-exim.sh", *domains)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MTA-STS in the World: a web server for a domain's policy, and a sender that follows policies."""
+"""MTA-STS in the World: a web server for a domain's policy, and a sender that enforces policies."""
 
 import re
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real Prometheus on a member's machine, set up as doc/how-to/monitoring.md says, but without waiting."""
+"""A real Prometheus on a member's machine, set up per doc/how-to/monitoring.md but with short intervals."""
 
 import json
 import re
@@ -12,7 +12,7 @@ _DIRECTORY = "/var/lib/prometheus-test"
 
 
 class Prometheus:
-    """Use it in a `with` statement. `machine` has write() and sh(), as a Machine has."""
+    """A context manager. `machine` only needs Machine's write() and sh() methods."""
 
     def __init__(self, machine):
         self._machine = machine
@@ -33,7 +33,7 @@ class Prometheus:
         self._machine.sh(f"kill $(cat {_DIRECTORY}/pid)")
 
     def query(self, expression):
-        """Returns the labels of each series that a PromQL expression has now."""
+        """Returns the labels of each series that currently matches a PromQL expression."""
         self._machine.write(f"{_DIRECTORY}/query", expression)
         curl = f"curl -sS --data-urlencode query@{_DIRECTORY}/query http://127.0.0.1:9090/api/v1/query"
         output = self._machine.sh(curl)

@@ -49,10 +49,10 @@ class Router:
         self.run("nft", f"add element ip router forwarded {{ {', '.join(map(str, ports))} }}")
 
     def change_address(self, address):
-        """Replaces the public address, as a provider does, and forgets all connections.
+        """Changes the public address and drops all connection state, as an ISP would.
 
-        Linux forgets only those that began inside, and would answer the others from the old address. A new
-        conntrack zone hides them all.
+        Linux only drops outbound connections and would answer inbound ones from the old address. Switching to
+        a new conntrack zone hides both kinds.
         """
         self.run("ip", "address", "flush", "dev", "wan")
         self.run("nft", f"flush chain ip router track; add rule ip router track ct zone set {next(_zones)}")

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pytest plugin behind the markers `sandbox`, `namespaces` and `ordered`.
+"""The pytest plugin that implements the `sandbox`, `namespaces` and `ordered` markers.
 
-A process cannot leave its namespaces, and tests that share running servers must share a process. So each
-module, class or test that carries one of the first two runs in a forked child, which enters a sandbox and
-sends its reports back through a pipe. Fixtures of any scope are set up anew in each child. --jobs children
-run at a time, the longest first. pytest-forked was rejected since it forks for each test, pytest-xdist
-since it reuses its workers.
+A process cannot leave its namespaces, and tests that share running servers must share a process. Each module,
+class or test marked `sandbox` or `namespaces` therefore runs in a forked child, which enters a sandbox and
+sends reports back through a pipe. Fixtures of every scope are set up separately in each child. Up to --jobs
+children run at a time, longest first.
+
+Existing plugins do not fit: pytest-forked forks for every test, and pytest-xdist reuses its workers.
 """
 
 import multiprocessing.connection
@@ -22,7 +23,7 @@ from tests.support import sandbox
 DEFAULT_SECONDS = 30  # assumed duration of a sandbox whose marker gives none
 SHORT_SECONDS = 100  # the longest sandbox that --short runs
 
-_first_failure = {}  # id of an ordered module or class: name of its test that failed
+_first_failure = {}  # node ID of an ordered module or class: name of its first failed test
 
 
 def _marked_node(item, name):
@@ -50,7 +51,7 @@ def _is_short(item):
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_collection_modifyitems(config, items):
-    """Applies --short, and adds the steps that the selected tests of an ordered module or class build on."""
+    """Applies --short, and adds the earlier steps that each selected `ordered` test depends on."""
     yield  # -k and -m deselect first
     if config.getoption("--short"):
         long = [item for item in items if not _is_short(item)]
@@ -77,12 +78,12 @@ def pytest_runtest_setup(item):
         pytest.skip("needs root, for namespaces")
     scenario, _ = _marked_node(item, "ordered")
     if scenario and scenario.nodeid in _first_failure:
-        pytest.skip(f"builds on {_first_failure[scenario.nodeid]}, which failed")
+        pytest.skip(f"depends on {_first_failure[scenario.nodeid]}, which failed")
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item):
-    """Adds the servers' state to the report of a failure, and ends an ordered scenario there."""
+    """Adds server diagnostics to a failure report and skips the rest of an ordered scenario."""
     report = (yield).get_result()
     if not report.failed:
         return
@@ -94,7 +95,7 @@ def pytest_runtest_makereport(item):
     except Exception:  # must not hide the test's own failure
         text = traceback.format_exc()
     if text:
-        report.sections.append(("state of the servers", text))
+        report.sections.append(("server diagnostics", text))
 
 
 # --- sandboxes ---
@@ -103,8 +104,8 @@ def pytest_runtest_makereport(item):
 def _run_in_sandbox(config, items, pipe):
     """Runs in the child. Sends one list of serialized reports for each test."""
     sandbox.die_with_parent()
-    # Linux shares the processors among sessions. In one session, all tests together would get as much as
-    # one of their daemons.
+    # Linux divides CPU time among sessions (autogroup). Without setsid(), all tests combined would get the
+    # same share as a single daemon.
     os.setsid()
     capture = config.pluginmanager.getplugin("capturemanager")
     # The inherited capture files are shared with the other children. Stopping would read and truncate them.
@@ -115,11 +116,11 @@ def _run_in_sandbox(config, items, pipe):
     for item, following in zip(items, [*items[1:], None]):
         reports = runtestprotocol(item, log=False, nextitem=following)
         pipe.send([config.hook.pytest_report_to_serializable(config=config, report=r) for r in reports])
-    del inherited  # held until here, so that its files stayed open
+    del inherited  # kept alive until now so that its files stay open
 
 
 class _Child:
-    """The process that runs the tests of one sandbox, as the parent sees it."""
+    """The parent's handle on the process that runs one sandbox's tests."""
 
     def __init__(self, config, items):
         self._config, self._pending = config, list(items)
@@ -140,7 +141,7 @@ class _Child:
         try:
             message = self.pipe.recv()
         except EOFError:
-            message = "the sandbox has ended before this test did"
+            message = "the sandbox exited before this test finished"
         if isinstance(message, str):
             while self._pending:
                 item = self._pending[0]

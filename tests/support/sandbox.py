@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The sandbox of all tests with real servers: new PID, mount, network and UTS namespaces.
+"""The sandbox for tests with real servers: new PID, mount, network and UTS namespaces.
 
-The first process of the PID namespace is ours. When it ends, for whatever reason, the kernel kills all
-other processes there, and networks, mounts and files go with them. So no test has to clean up.
+When the sandbox's PID 1 exits for any reason, the kernel kills all other processes in it and releases its
+networks, mounts and files, so tests need no cleanup.
 
-Without root there is a user namespace too, whose only user is root. That serves the tests with the marker
-`namespaces`, which need a network of their own, but neither a second user nor overlay().
+Without root, a user namespace is added in which root is the only user. That is enough for tests marked
+`namespaces`, which need a private network but neither a second user nor overlay().
 
-The host's files stay visible and writable: cover a directory with overlay() or tmpfs() before writing
-to it, or use machine.Machine, which does so.
+The host's files remain visible and writable. Call overlay() or tmpfs() on a directory before writing to it,
+or use machine.Machine, which does this for you.
 """
 
 import ctypes
@@ -17,7 +17,7 @@ import signal
 import subprocess
 import time
 
-SCRATCH = "/dev/shm/sandbox"  # in memory, readable by all, and seen only in the sandbox
+SCRATCH = "/dev/shm/sandbox"  # in memory, world-readable, and private to the sandbox
 WAIT_SECONDS = 120  # default limit of wait_until(); generous, since it only matters when a test fails
 COMMAND_SECONDS = 300
 
@@ -33,10 +33,10 @@ _diagnostics = []
 
 
 def enter():
-    """Continues the program in a new sandbox. Needs a process without threads.
+    """Continues the program in a new sandbox. The process must be single-threaded.
 
-    Returns in a grandchild. The calling process waits, and exits with the grandchild's status; killing
-    it ends the sandbox. The result is the host's process id of the sandbox's first process, for nsenter.
+    Returns in a grandchild. The original process waits and exits with the grandchild's status; killing it
+    destroys the sandbox. The return value is the host PID of the sandbox's PID 1, for nsenter.
     """
     caller = os.getpid()
     if os.geteuid() != 0:
@@ -76,7 +76,7 @@ def _become_root_in_user_namespace():
 
 
 def die_with_parent():
-    """Has the kernel kill this process when its parent ends."""
+    """Makes the kernel kill this process when its parent exits."""
     _libc.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
@@ -108,14 +108,14 @@ def overlay(*paths, layers=()):
 
 
 def tmpfs(*paths):
-    """Covers these directories with empty ones."""
+    """Mounts an empty tmpfs over each directory."""
     _assert_inside()
     for path in paths:
         run("mount", "-t", "tmpfs", "-o", "mode=0755", "sandbox", path)
 
 
 def minimal_etc():
-    """Covers /etc with a writable one that has only what our programs and the usual tools need."""
+    """Mounts a writable /etc containing only the files that our programs and common tools need."""
     _assert_inside()
     copy = f"{SCRATCH}/minimal-etc"
     os.mkdir(copy)
@@ -125,7 +125,7 @@ def minimal_etc():
 
 
 def add_addresses(*addresses):
-    """Adds addresses to the loopback interface, so that one host can play several."""
+    """Adds addresses to the loopback interface so that one host can act as several."""
     _assert_inside()
     for address in addresses:
         run("ip", "address", "add", address, "dev", "lo", *(["nodad"] if ":" in address else []))
@@ -135,9 +135,9 @@ def add_addresses(*addresses):
 
 
 def run(*argv, check=True, **options):
-    """Runs a program to its end. Returns the CompletedProcess; its stdout is text, and includes stderr.
+    """Runs a program and returns the CompletedProcess. Its stdout is text and includes stderr.
 
-    With `check`, a non-zero status is an AssertionError that quotes the output.
+    With `check`, a nonzero status raises an AssertionError that quotes the output.
     """
     if options.get("input") is None:
         options = {"stdin": subprocess.DEVNULL, **options}
@@ -164,8 +164,8 @@ def write(path, text, mode=0o644):
 def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
     """Polls `predicate` until it returns a true value, and returns that value.
 
-    An AssertionError in the predicate means "not yet"; the last one is quoted if the time runs out.
-    `what` is the awaited state, as a sentence.
+    An AssertionError in the predicate means "not yet"; the last one is quoted on timeout. `what` completes
+    the sentence "waiting until ...".
     """
     __tracebackhide__ = True
     deadline = time.monotonic() + seconds
@@ -178,7 +178,7 @@ def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
         except AssertionError as error:
             seen = f": {error}"
         if is_last_try:
-            raise AssertionError(f"not within {seconds} s: {what}{seen}")
+            raise AssertionError(f"timed out after {seconds} s waiting until {what}{seen}")
         time.sleep(interval)
 
 
@@ -191,10 +191,10 @@ def on_failure(describe):
 
 
 def show_logs_on_failure(*paths, lines=40):
-    """Adds the end of these files, as far as they exist, to the report of a failed test."""
+    """Adds the tail of each file, if it exists, to failure reports."""
     on_failure(lambda: run("tail", "-v", "-n", str(lines), *paths, check=False).stdout)
 
 
 def diagnostics():
-    """Returns the text of all functions that on_failure() has registered."""
+    """Returns the combined output of the functions registered with on_failure()."""
     return "\n".join(describe() for describe in _diagnostics)

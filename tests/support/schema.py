@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks the output of `meshctl --json` against doc/meshctl.schema.json.
 
-The published schema allows further fields, for later versions. Here it does not, so that it stays complete.
+The published schema allows unknown fields for forward compatibility. Tests forbid them to keep it complete.
 """
 
 import json
@@ -24,7 +24,7 @@ def _closed(schema):
 
 
 def validate(value, schema, is_explained=False):
-    """Fails unless `value` has the shape `schema`. Without `is_explained`, text for people fails, too."""
+    """Asserts that `value` matches `schema`. Human-readable text is allowed only with `is_explained`."""
     definitions = _closed(SCHEMA["$defs"])
     if not is_explained:
         definitions["explanation"] = False
@@ -35,7 +35,7 @@ def validate(value, schema, is_explained=False):
 
 
 def check(line, output):
-    """Parses and returns the output of `meshctl --json LINE`, after checking it. It may be an error."""
+    """Parses, validates and returns the output of `meshctl --json LINE`. Error objects are valid."""
     value, words = json.loads(output), line.split()
     if isinstance(value, dict) and "error" in value:
         schema = {"$ref": "#/$defs/error"}

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Seeds for random tests, which follow from the code that they test.
+"""Seeds for randomized tests, derived from the code under test.
 
-A fixed seed tries the same case for ever, and one from the clock gives a failure that nobody can repeat.
-These are fresh with each change, and the same in every copy of the tree, with or without git.
+A fixed seed tests the same case forever, and a time-based seed makes failures hard to reproduce. These seeds
+change with the code but are identical in every copy of the tree, with or without git.
 
 From a shell: python3 -m tests.support.seed proto tests/simulation
 """
@@ -13,11 +13,11 @@ import sys
 from tests.support.build import SOURCE
 
 SEED_LIMIT = 10**9  # short enough to type
-LEFTOVERS = ("~", ".orig", ".rej", ".pyc")  # of editors, patch and Python
+LEFTOVERS = ("~", ".orig", ".rej", ".pyc")  # created by editors, patch and Python
 
 
 def _source_files(path):
-    """Yields the file at `path`, or those below it, in an order that no locale or file system changes."""
+    """Yields the files at or below `path`, in an order independent of locale and file system."""
     if not path.is_dir():
         yield path
         return
@@ -27,9 +27,9 @@ def _source_files(path):
 
 
 def seed_of(*paths, root=SOURCE):
-    """Returns a number below SEED_LIMIT for the names and contents of these files and directories.
+    """Hashes the names and contents of these files and directories to a number below SEED_LIMIT.
 
-    The paths are relative to `root`. One that does not exist raises FileNotFoundError.
+    Paths are relative to `root`. A missing path raises FileNotFoundError.
     """
     digest = hashlib.sha256()
     for path in paths:

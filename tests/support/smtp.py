@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tests' SMTP client. It sends commands as they are given, malformed ones too, which smtplib won't.
+"""An SMTP client that, unlike smtplib, sends commands verbatim even if they are malformed.
 
-All functions take the keyword arguments of Session.
+All functions accept Session's keyword arguments.
 """
 
 import contextlib
@@ -63,7 +63,7 @@ class Session:
         return self._read_reply()
 
     def start_tls(self):
-        """Sends STARTTLS, and accepts any certificate, as MTAs do. EHLO has to follow."""
+        """Runs STARTTLS, accepting any certificate as MTAs do. The caller must send EHLO next."""
         reply = self.command("STARTTLS")
         assert reply.startswith("220"), reply
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs a program as a person does, at a terminal."""
+"""Runs a program interactively on a pseudo-terminal."""
 
 import os
 import pty
@@ -32,7 +32,7 @@ class Terminal:
         os.write(self._leader, keys.encode())
 
     def paste(self, text):
-        """Types a text of any length, without its echo, which would fill the terminal."""
+        """Sends text of any length with echo disabled, since the echo would fill the terminal's buffer."""
         settings = termios.tcgetattr(self._leader)
         settings[tty.LFLAG] &= ~termios.ECHO
         termios.tcsetattr(self._leader, termios.TCSANOW, settings)

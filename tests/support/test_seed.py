@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a seed follows from, and what it does not."""
+"""Tests for seed.py."""
 
 import shutil
 
 from tests.support.seed import seed_of
 
 
-def test_a_seed_follows_the_sources_and_nothing_else(tmp_path):
+def test_seed_depends_only_on_sources(tmp_path):
     here, there = tmp_path / "here", tmp_path / "there"
     (here / "code/deep").mkdir(parents=True)
     (here / "code/deep/a.c").write_text("int a;\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the tests that a change of some files can affect, for dev/check --changed."""
+"""Finds the tests affected by a set of changed files, for dev/check --changed."""
 
 import json
 import re
@@ -9,8 +9,8 @@ from pathlib import Path
 from tests.lint import sources
 from tests.support.build import SOURCE
 
-# The start of a file's path, and of the Python tests that use it. meshctl also links much of proto/ and
-# store/, but its tests and their C tests together would take more than half a minute.
+# Maps source path prefixes to the Python tests that cover them. meshctl also links much of proto/ and store/,
+# but running its tests on top of their C tests would take more than 30 seconds.
 USERS = {
     "agent/": ("tests/e2e/",),
     "agent/drivers/": ("tests/mta/",),
@@ -46,18 +46,18 @@ def c_sources(changed):
 
 
 def _contains(program, names):
-    """The linker takes only what a program needs, and lists each such file as a symbol of type "a"."""
+    """The linker includes only the objects that a program needs, and nm lists their sources as type "a"."""
     return bool(names) and not names.isdisjoint(re.findall(r" a (.*)", _output("nm", "-a", "-p", program)))
 
 
 def _program(command, build):
-    """Returns the compiled program of a test's command, which a script may precede."""
+    """Returns the ELF binary in a test's command line, skipping any wrapper script."""
     paths = (build / word for word in command)
     return next(path for path in paths if path.is_file() and path.read_bytes().startswith(b"\x7fELF"))
 
 
 def c_tests(changed, build):
-    """Returns the names of meson's quick tests, and of its other ones, that contain changed code."""
+    """Returns the names of the meson tests that link changed code, as (quick, others)."""
     names = {Path(file).name for file in c_sources(changed)}
     wants_all = any(map(READ_BY_C_TESTS.fullmatch, changed))
     quick, others = [], []
@@ -81,16 +81,16 @@ def _imports(file, text):
 
 
 def _users(changed):
-    """Returns the starts of the paths of the Python tests that use one of the changed files."""
+    """Returns the path prefixes of the Python tests that cover the changed files."""
     found = {user for start in USERS for user in USERS[start] if any(f.startswith(start) for f in changed)}
     for file in map(Path, changed):
         if file.parts[0] == "tests" and len(file.parts) > 2 and file.suffix not in (".py", ".c", ".h"):
-            found.add(f"tests/{file.parts[1]}/")  # their data
+            found.add(f"tests/{file.parts[1]}/")  # a test data file
     return tuple(found)
 
 
 def python_tests(changed):
-    """Returns the test modules that use a changed file, import it, or name it. The linters are not listed."""
+    """Returns the test modules that cover, import or mention a changed file, excluding linters."""
     texts = {
         file: (SOURCE / file).read_text() for file in sources.python_files() if file.startswith("tests/")
     }

@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small Internet for a community, and the community's VPN.
+"""A miniature Internet and VPN for a test community.
 
-    registrar  NSD, with the root zone, .example and the members' domains; and Unbound, everybody's resolver
-    external   an external sender: a Postfix that knows only DNS, and retries within seconds. As a
-               receiver it is strict: the client's PTR, its HELO name and the sender's domain must exist.
-               After require_spf() the sender must also pass SPF
+    registrar  NSD, serving the root zone, .example and the members' domains; Unbound, the shared resolver
+    external   a Postfix that routes only by DNS and retries within seconds. As a receiver, it requires a
+               valid PTR, HELO name and sender domain, plus an SPF pass after require_spf()
     members    machines with a public address, a VPN address and Postfix
 
-The hoster gives each public address whose last part is 10 or more a PTR record, with its forward record.
+Every public address ending in 10 or higher has matching PTR and forward records, as at a VPS provider.
 
-Addresses and names are those reserved for documentation. The setting test_networks makes meshd treat
-them as public.
+All addresses and names are reserved for documentation. The test_networks setting makes meshd treat them as
+public.
 """
 
 import contextlib
@@ -63,7 +62,7 @@ _UNBOUND_CONF = f"""server:
     use-syslog: no
     module-config: "iterator"
     root-hints: /etc/unbound/root.hints
-    # To shuffle all ports takes a tenth of a second at each start.
+    # Shuffling the full port range adds 0.1 s to each start.
     outgoing-port-avoid: 1024-60000
     infra-host-ttl: 5
     cache-max-negative-ttl: 5
@@ -92,7 +91,7 @@ def add_address(machine, interface, address):
 
 
 def attach(machine, network, *addresses):
-    """Connects a machine to the bridge `network`, by an interface of the same name with these addresses."""
+    """Connects a machine to the bridge `network` through an interface of the same name."""
     if sandbox.run("ip", "link", "show", network, check=False).returncode != 0:
         sandbox.run("ip", "link", "add", "name", network, "up", "type", "bridge")
     port, peer = f"{network}-{machine.name}", ("peer", "name", network, "netns", str(machine.pid))
@@ -166,7 +165,7 @@ class World:
         )
 
     def require_spf(self):
-        """Has the external server refuse each sender that does not pass SPF; see spf_policy.py."""
+        """Makes the external server require an SPF pass; see spf_policy.py."""
         program = "/etc/postfix/spf_policy.py"
         self.external.write(program, sandbox.read(f"{os.path.dirname(__file__)}/spf_policy.py"), 0o644)
         self.external.sh(
@@ -191,7 +190,7 @@ class World:
         self.registrar.write("/etc/nsd/arpa.zone", "\n".join(reverse) + "\n")
 
     def _write_zones(self):
-        """Replaces each file by a rename: a starting NSD must not read one before it is signed."""
+        """Replaces each zone file atomically so that NSD never reads one before it is signed."""
         self._serial += 1
         conf = self._nsd_conf
         for zone, records in self.zones.items():
@@ -212,7 +211,7 @@ class World:
         self.registrar.write("/etc/nsd/nsd.conf", conf)
 
     def set_zone(self, zone, records):
-        """Replaces the records of a zone, or registers it. Returns when the registrar serves them."""
+        """Creates or replaces a zone and waits until the registrar serves it."""
         is_new = zone not in self.zones
         self.zones[zone] = records + "\n"
         self._write_zones()
@@ -245,14 +244,14 @@ class World:
         self.set_zone(domain, "".join(f"@ MX {record}\n" for record in records) + address)
 
     def set_reverse_names(self, names):
-        """Gives other PTR records to the addresses in {address: host name}. Only the resolver has them."""
+        """Overrides PTR records with {address: host name}, in the resolver only."""
         records = "".join(f'    local-data-ptr: "{address} {name}"\n' for address, name in names.items())
         self.registrar.write("/etc/unbound/unbound.conf", f"{_UNBOUND_CONF}server:\n{records}")
         self.registrar.sh("systemctl restart unbound")
 
     @contextlib.contextmanager
     def resolver_avoids(self, server):
-        """Empties the resolver's cache. Within the block it does not ask the name server at this address."""
+        """Flushes the resolver's cache and stops it from querying `server` for the duration of the block."""
         conf = "/etc/unbound/unbound.conf"
         usual = self.registrar.read(conf)
         self.registrar.write(conf, f"{usual}server:\n    do-not-query-address: {server}\n")
@@ -264,7 +263,7 @@ class World:
             self.registrar.sh("systemctl restart unbound")
 
     def dig(self, name, kind, server=RESOLVER):
-        """Returns the sorted values that a name server answers; none if it does not answer."""
+        """Returns the sorted values in a name server's answer, or [] if it does not respond."""
         output = self.external.run(
             "dig", "+short", "+time=8", "+tries=1", f"@{server}", name, kind, check=False
         )
@@ -275,8 +274,8 @@ class World:
     def add_machine(self, name, number, vpn="tinc"):
         """Returns a new machine whose addresses end in `number`. Its Postfix is not started.
 
-        vpn: "tinc" joins a tinc VPN that its operators run by hand, "bridge" stands in for one and is
-        faster, "none" leaves the VPN to `meshctl init`.
+        vpn: "tinc" joins a manually configured tinc VPN, "bridge" is a faster substitute, and "none" leaves
+        the VPN to `meshctl init`.
         """
         machine = Machine(name, f"mail.{name}.example")
         machine.public, machine.vpn = f"203.0.113.{number}", f"10.66.0.{number}"
@@ -304,7 +303,7 @@ class World:
             f"Address = {machine.public}\nSubnet = {machine.vpn}/32\nTCPOnly = yes\n",
         )
         machine.write(f"{directory}/tinc-up", _TINC_UP.format(address=machine.vpn), 0o755)
-        machine.run("tincd", "-n", NET, "-K1024")  # a longer key would take a second to make
+        machine.run("tincd", "-n", NET, "-K1024")  # a longer key takes a second to generate
         for one, other in ((machine, first), (first, machine)) if first else ():
             other.write(f"{directory}/hosts/{one.name}", one.read(f"{directory}/hosts/{one.name}"))
         machine.sh(f"systemctl start tinc@{NET}")
@@ -313,7 +312,7 @@ class World:
 
 
 class Bounced(Exception):
-    """A message was returned to its sender. Not an AssertionError, so that it ends any wait."""
+    """A message bounced. This is not an AssertionError, so it aborts wait_until()."""
 
 
 def mailbox_messages(machine):
@@ -374,6 +373,6 @@ class Mail:
         self.wait(self.send(*recipients))
 
     def wait_until_relayed(self):
-        """Waits until other servers have accepted all that the external sender has sent."""
+        """Waits until the external sender has handed off all of its mail."""
         external = self._world.external
         wait_until("the external sender's queue is empty", lambda: not external.run("postqueue", "-j"), 240)

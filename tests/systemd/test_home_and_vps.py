@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the commands of "Home server and VPS" in doc/getting-started.md at real terminals.
-Then replaces the VPS as in doc/how-to/replace-vps.md. Prompts get Enter unless the page says otherwise.
+"""Runs the "Home server and VPS" walkthrough in doc/getting-started.md on real terminals.
 
-home  has Debian's Postfix, behind a router with NAT. Its provider blocks port 25 in both directions
-vps   has systemd-resolved, a host name without a domain, and no mail server
-rosa  is a friend who joins at the end
+Then replaces the VPS per doc/how-to/replace-vps.md. Prompts get Enter unless the page says otherwise.
 
-Only what meshctl prints goes into DNS and into the mail server. The outside account is at a strict receiver.
-In place of `apt install`, the build is installed; tests/package types that command.
+    home  Debian's Postfix behind NAT; the ISP blocks port 25 in both directions
+    vps   systemd-resolved, an unqualified host name, and no mail server
+    rosa  a friend who joins at the end
+
+DNS and the mail server get only the changes that meshctl prints. The outside account is on a strict receiver.
+The build is installed from source; tests/package covers `apt install`.
 """
 
 import os
@@ -27,7 +28,7 @@ pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 STORY = "## Home server and VPS"
 GUIDE = "doc/how-to/replace-vps.md"
-COMMANDS_MAX = 10  # on both machines together, besides the lines for the mail server
+COMMANDS_MAX = 10  # total for both machines, excluding the mail server changes
 DOMAIN = "luz.example"
 MARTA = f"marta@{DOMAIN}"
 OLD_SPF = '@ TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
@@ -37,7 +38,7 @@ add rule ip router provider tcp dport 25 drop"""
 
 
 def prepare(root):
-    """The clock is the host's, and may have no NTP. Without this service nobody can ask."""
+    """Masks systemd-timedated so that the test does not depend on whether the host uses NTP."""
     clear_host_config(root)
     os.symlink("/dev/null", f"{root}/etc/systemd/system/systemd-timedated.service")
 
@@ -75,7 +76,7 @@ class Home(Member):
         Router(self).run("nft", "-f", "-", input=PROVIDER)
 
     def _answer_to(self, output):
-        """Sets the SPF record, for which `setup outbound` waits."""
+        """Publishes the SPF record that `setup outbound` is waiting for."""
         record, zone = re.search(r"^ +(\S+\. TXT .*)\n", output, re.M), self._world.zones[DOMAIN]
         if record and record[1] not in zone:
             self._world.set_zone(DOMAIN, re.sub(r".*v=spf1.*\n", "", zone) + f"{record[1]}\n")
@@ -136,7 +137,7 @@ def test_make_the_vps_a_relay_and_an_exit(story):
     assert "Done." in story.run(step("### 1. Set up"))
 
 
-def test_the_vps_is_in_order_as_soon_as_the_home_has_joined(story):
+def test_vps_is_healthy_once_home_joins(story):
     assert "luz is now your friend" in story.run(step("### 2. Connect"))
     story.wait_until_green("vps", "is relaying for friends")
 
@@ -156,7 +157,7 @@ def test_status_prints_the_records_and_then_asks_for_a_message(story):
     story.wait_until_green("home", "mail is arriving")
 
 
-def test_a_message_leaves(story):
+def test_sends_outbound_message(story):
     home = story["home"]
     lines = re.findall(
         r"^  (\S.*)$", story.run(step("### 4. Send")).rpartition("run:\n")[2].partition("Finally,")[0], re.M
@@ -168,7 +169,7 @@ def test_a_message_leaves(story):
     assert "Received-SPF: pass" in story.wait_for_message("from marta")
 
 
-def test_both_are_green_after_few_commands(story):
+def test_both_are_healthy_within_command_limit(story):
     story.wait_until_green("home", "mail is arriving")
     story.wait_until_green("vps", "is relaying for friends")
     assert story.typed == step(STORY) and len(story.typed) <= COMMANDS_MAX
@@ -185,19 +186,19 @@ def write(story, recipient, subject):
     story.external.run("sendmail", "-f", EXTERNAL_SENDER, recipient, input=headers)
 
 
-def test_a_forward_leaves(story):
+def test_sends_forwarded_message(story):
     write(story, f"away@{DOMAIN}", "to be forwarded")
     assert "Received-SPF: pass" in story.wait_for_message("to be forwarded")
 
 
-def test_a_bounce_leaves(story):
-    """The home's server accepts the message, and then finds that the alias leads nowhere."""
+def test_sends_bounce(story):
+    """The mail server accepts the message, then finds that the alias points to an unknown user."""
     write(story, f"gone@{DOMAIN}", "to bounce")
     assert story.wait_for_message("to bounce").startswith("Return-Path: <>")
 
 
 @pytest.mark.essential  # the short run includes all steps up to this one
-def test_an_alert_leaves_while_the_server_is_down(story):
+def test_sends_alert_while_mail_server_is_down(story):
     home = story["home"]
     home.sh("systemctl stop postfix postfix@-")
     home.type(f"meshctl config set alert_to {EXTERNAL_SENDER}")
@@ -206,7 +207,7 @@ def test_an_alert_leaves_while_the_server_is_down(story):
     home.start_server()
 
 
-def test_it_is_still_green_after_a_restart(story):
+def test_stays_healthy_after_restart(story):
     story["home"].type("meshctl service restart meshd ingress")
     story.wait_until_green("home", "mail is arriving", "meshctl check")
 
@@ -233,7 +234,7 @@ def test_replace_the_vps(story):
     story.run([setup])
     story.set_zone(DOMAIN, story.zones[DOMAIN].replace(f" ip4:{old.public}", ""))
 
-    story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+    story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     write(story, MARTA, "moved")
     wait_until("it arrives", lambda: any("Subject: moved" in each.text for each in mailbox_messages(home)))
     home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: after the move\n\n")
@@ -242,8 +243,8 @@ def test_replace_the_vps(story):
     story.wait_until_green("vps", "is relaying for friends")
 
 
-def test_a_domain_with_mta_sts_begins_without_a_pool(story):
-    """The domain is back at its old MX, which the policy names alone."""
+def test_mta_sts_domain_works_without_pool(story):
+    """Resets the domain to its old MX, the only host listed in the policy."""
     home, vps, external, host = story["home"], story["vps"], story.external, f"vps.{DOMAIN}"
     kept = re.sub(r".* (A|MX) .*\n", "", story.zones[DOMAIN])
     kept += f'mta-sts A {EXTERNAL}\n_mta-sts TXT "v=STSv1; id=1"\n{host}. A {vps.public}\n'
@@ -266,7 +267,7 @@ def test_a_domain_with_mta_sts_begins_without_a_pool(story):
     story.set_zone(DOMAIN, kept + "\n".join(each for each in records if " MX 10 mail." not in each))
     story.wait_until_green("home", "mail is arriving", "meshctl check")
     home.type("meshctl doctor", "found no problems")
-    story.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+    story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     mta_sts.enforce_policies_on_sender(external)
     write(story, MARTA, "verified")
     verified = f"Verified TLS connection established to {host}[{vps.public}]"
@@ -282,7 +283,7 @@ def send_via_relay(story, relay, recipient):
     wait_until(f"{relay} accepts mail for {recipient}", is_accepted, SECONDS, interval=2)
 
 
-def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build):
+def test_new_friend_is_healthy_with_only_local_relay(story, build):
     """The home cannot relay for her."""
     home, rosa = story["home"], Member(story, "rosa", 13, "/", prepare=prepare)
     story.set_zone(rosa.domain, f"@ MX 10 mail\nmail A {rosa.public}")
@@ -301,7 +302,7 @@ def test_a_friend_joins_later_and_is_green_with_only_her_own_relay(story, build)
     assert list(mailbox_messages(rosa))
 
 
-def test_she_becomes_the_homes_second_relay(story):
+def test_new_friend_becomes_second_relay(story):
     printed = records_in(story["home"].type_until("meshctl status", f" A {story['rosa'].public}"))
     story.add_records(DOMAIN, *printed)
     send_via_relay(story, "rosa", MARTA)

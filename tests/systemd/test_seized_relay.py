@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the disk of a relay says about a friend's mail (SPEC 12.2).
+"""Checks what a relay's disk reveals about a friend's mail (SPEC 12.2).
 
-All that ana's machine writes goes to one ext4 file system, whose device is searched. luz is up all the time.
+All of ana's writes go to one ext4 file system, whose raw device is searched. luz stays online throughout.
 """
 
 import os
@@ -56,11 +56,11 @@ def answers_live(community):
 
 
 def send(community, count):
-    """Sends messages from new senders, and waits until the log has them. Returns their local parts."""
+    """Sends messages from unique senders and waits until they are logged. Returns the local parts."""
     ana, senders = community["ana"], [uuid.uuid4().hex for _ in range(count)]
     for sender in senders:
         smtp.send(RECIPIENT, sender=f"{sender}@outside.example", to=ana.public, machine=community.external)
-    wait_until("the log has the last", lambda: senders[-1] in ana.sh("meshctl service log relay"))
+    wait_until("the last sender is logged", lambda: senders[-1] in ana.sh("meshctl service log relay"))
     return senders
 
 
@@ -71,7 +71,7 @@ def on_disk(ana, texts):
     return set(found.stdout.splitlines())
 
 
-def test_the_disk_has_no_sender_of_quick_live_mail(community):
+def test_fast_live_delivery_leaves_no_sender_on_disk(community):
     ana = community["ana"]
     senders = send(community, 10)
     ana.sh("meshctl check; meshctl trace luz.example", check=False)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The units' sandbox on a host with systemd-resolved, and with IPv6 switched off at each boot.
+"""The sandboxed units on a host that runs systemd-resolved and disables IPv6 at boot.
 
-ana's relay stands in front of her own Postfix, so each message needs her WireGuard address, and lo.
+ana's relay runs in front of her Postfix, so every message depends on her WireGuard address and on loopback.
 """
 
 import pytest
@@ -66,7 +66,7 @@ def test_mail_arrives_without_a_remedy(community):
     assert RECIPIENT in ana.read(f"/var/lib/meshd-ingress/{NET}/messages.log")
 
 
-def test_nsd_starts_beside_the_stub(community):
+def test_nsd_coexists_with_resolved_stub(community):
     output = community.setup_publisher("ana", "nsd")
     assert "ip-address: 127.0.0.1" in output and "nsd is serving" in output
     assert "Cannot look up" not in output
@@ -76,10 +76,10 @@ def test_nsd_starts_beside_the_stub(community):
 def test_the_web_page_is_served(community):
     ana = community["ana"]
     ana.sh(f"systemctl start meshd-web@{NET}")
-    wait_until("the page names the domain", lambda: DOMAIN in ana.sh("curl -s 127.0.0.1:10656"))
+    wait_until("the page lists the domain", lambda: DOMAIN in ana.sh("curl -s 127.0.0.1:10656"))
 
 
-def test_the_address_comes_back_after_ipv6_was_switched_off_again(community):
+def test_vpn_address_is_restored_after_ipv6_is_disabled_again(community):
     community["ana"].sh(SWITCH_OFF)
     deliver(community)
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The shipped units under a real systemd, on an overlay of this host with the build installed from source.
 
-ana's relay stands in front of her own Postfix, so each message passes meshd-relay@ and meshd-ingress@.
+ana's relay runs in front of her Postfix, so every message passes through meshd-relay@ and meshd-ingress@.
 """
 
 import contextlib
@@ -28,7 +28,7 @@ MAIL_FACILITY = "SYSLOG_FACILITY=2"
 
 
 def connect(ana):
-    """The network comes after the services have started, as with a slow DHCP server."""
+    """Brings the network up after the services have started, as with a slow DHCP server."""
     ana.wait_until_booted()
     attach(ana, "wan", ana.public)
 
@@ -71,7 +71,7 @@ def wait_until_all_run(ana):
 
 
 def deliver(community):
-    """Sends a message from outside, and checks that the relay's milter has passed it on in the session."""
+    """Sends a message from outside and checks that the milter delivered it live, without queuing."""
     ana = community["ana"]
     passes = f"grep -c ' milter-discard: .* to=<{RECIPIENT}>'"
     before = int(ana.sh(f"{RELAY_LOG} | {passes}", check=False))
@@ -84,7 +84,7 @@ def queue_of_relay(ana):
 
 
 def queue_a_message(community):
-    """Stops the home's server, and has the relay accept a message. Returns its number in a list."""
+    """Stops the mail server and queues a message on the relay. Returns [message number]."""
     community["ana"].sh("systemctl stop postfix postfix@-")
     numbers = community.mail.send(RECIPIENT)
     community.mail.wait_until_relayed()
@@ -103,7 +103,7 @@ def test_init_and_setup_start_the_units(community, ana):
     wait_until_all_run(ana)
 
 
-def test_a_message_passes_the_relay_and_the_ingress(community, ana):
+def test_message_passes_through_relay_and_ingress(community, ana):
     deliver(community)
     assert RECIPIENT in ana.read(f"/var/lib/meshd-ingress/{NET}/messages.log")
     assert [show(ana, unit, "NRestarts") for unit in SERVICES] == ["0"] * len(SERVICES)
@@ -153,7 +153,7 @@ def test_the_services_stop_cleanly_and_restart(community, ana):
     deliver(community)
 
 
-def test_a_bounce_leaves_the_relay(community, ana):
+def test_relay_sends_bounce(community, ana):
     queue_a_message(community)
     ana.sh(f"export MAIL_CONFIG={RELAY_CONFIG}; postsuper -e ALL && postqueue -f")
     (bounce,) = wait_until("the sender has a bounce", community.mail.bounces)
@@ -163,11 +163,11 @@ def test_a_bounce_leaves_the_relay(community, ana):
     ana.sh("systemctl start postfix")
 
 
-def test_an_edited_configuration_is_written_again(ana):
+def test_regenerates_edited_config(ana):
     main_cf = f"{RELAY_CONFIG}/main.cf"
     original = ana.read(main_cf)
     ana.sh(f"echo 'soft_bounce = yes' >>{main_cf}")
-    wait_until("main.cf is as before", lambda: ana.read(main_cf) == original)
+    wait_until("main.cf is restored", lambda: ana.read(main_cf) == original)
 
 
 def test_queued_mail_arrives_after_a_reboot(community, ana):
@@ -191,7 +191,7 @@ def test_a_stopped_relays_queue_can_be_held_and_copied(community, ana):
 
 
 def test_the_relay_logs_nothing_to_the_mail_facility(ana):
-    """The operator's own Postfix does log there. While the relay is down, its tools have no postlogd."""
+    """Only the operator's Postfix may log there, even while the relay is down and has no postlogd."""
     ana.sh(f"systemctl stop {RELAY}; meshctl queue; meshctl check; meshctl doctor", check=False)
     ana.sh(f"systemctl start {RELAY} && journalctl --sync")
     entries = [
@@ -206,8 +206,8 @@ def test_the_relay_logs_nothing_to_the_mail_facility(ana):
 
 
 @pytest.mark.parametrize("afterwards", ["true", f"systemctl kill {RELAY}"], ids=["running", "ended"])
-def test_a_deleted_configuration_is_written_again(community, ana, afterwards):
-    """A running relay's mount still has the deleted directory. Without one, systemd cannot start it."""
+def test_regenerates_deleted_config(community, ana, afterwards):
+    """A running relay keeps the deleted directory mounted. A stopped relay cannot start without it."""
     deliver(community)
     ana.sh(f"rm -r {RELAY_CONFIG}; {afterwards}")
     wait_until(
@@ -219,7 +219,7 @@ def test_a_deleted_configuration_is_written_again(community, ana, afterwards):
 
 
 def servers_at_port_25(community):
-    """Asks each to relay for a stranger: the relay defers, Postfix refuses."""
+    """Identifies the servers on port 25 by attempting to relay: the relay defers, and Postfix rejects."""
     connection = {"to": community["ana"].public, "machine": community.external}
     replies = [smtp.rcpt("x@outside.example", **connection) for _ in range(16)]
     return {"relay" if reply.startswith("4") else "own" for reply in replies}
@@ -229,7 +229,7 @@ def wait_for_port_25(community, server):
     wait_until(f"only {server} answers", lambda: servers_at_port_25(community) == {server}, interval=1)
 
 
-def test_the_relay_keeps_port_25_when_postfix_takes_it_back(community, ana):
+def test_relay_keeps_port_25_when_postfix_rebinds_it(community, ana):
     assert "filter" not in ana.sh(f"journalctl -u {GUARD}")
     ana.sh("postconf -e smtpd_relay_restrictions=reject_unauth_destination")
     ana.sh("postconf -F 26/inet/service=smtp")

@@ -35,7 +35,7 @@ class Member(System):
         self.sh("dpkg --no-triggers --install /root/meshd.deb")
 
     def runs_1_1(self):
-        """Goes by the command names, because an unreleased tree still has the previous version number."""
+        """Checks the command names, because an unreleased tree still has the previous version number."""
         return "out" in self.sh("meshctl complete -- setup ''").split()
 
 

@@ -24,7 +24,7 @@ PACKAGES = SOURCE / "build/releases"  # COMMIT.deb, so that each is built once
 def _commit_of(release):
     commit = sandbox.read(release / "commit").strip()
     is_known = sandbox.run("git", "cat-file", "-e", commit, cwd=SOURCE, check=False).returncode == 0
-    assert is_known, f"{release.name} is commit {commit}, which is not here. Use a clone with all history."
+    assert is_known, f"commit {commit} for release {release.name} is missing; use a full clone"
     return commit
 
 

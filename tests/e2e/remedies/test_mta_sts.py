@@ -31,7 +31,7 @@ def set_records(community, kind, *records):
     """Replaces luz's records of one type."""
     kept = [line for line in community.zones[LUZ].splitlines() if f" {kind} " not in line]
     community.set_zone(LUZ, "\n".join((*kept, *records)))
-    community.registrar.sh("systemctl restart unbound")  # in place of waiting for the TTL
+    community.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
 
 
 @pytest.fixture(scope="module")

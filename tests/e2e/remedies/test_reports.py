@@ -152,7 +152,7 @@ def test_problem_at_startup_alerts_and_resolves_once(community):
     rosa.sh(f"systemctl start {RELAY}; meshctl check")
     wait_for_state(community, "rosa", "verified")  # otherwise luz's failed canaries would raise an alert
     clock.skip_until(
-        "the command hears of the end", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
+        "the alert command gets RESOLVED", lambda: "RESOLVED" in rosa.sh("cat /tmp/alerts", check=False)
     )
     calls = rosa.read("/tmp/alerts")
     assert re.search(r"(?m)^topic \[RESOLVED ", calls) and not re.search(

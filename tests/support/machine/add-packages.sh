@@ -1,15 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# add-packages.sh PACKAGE...: copies the files of these packages into a test machine. dev/install-packages
-# has unpacked them. Their maintainer scripts do not run.
+# add-packages.sh PACKAGE...: copies packages unpacked by dev/install-packages into a test machine, without
+# running their maintainer scripts.
 set -e
 if [ ! -e /run/usr ]; then
 	mkdir /run/usr /run/.usr /run/local
 	mount --bind /usr/local /run/local
 	mount -t overlay overlay -o lowerdir=/usr,upperdir=/run/usr,workdir=/run/.usr /usr
 	mount --move /run/local /usr/local
-	for name in root.hints root.key; do # the overlay hides those of the lab
+	for name in root.hints root.key; do # the overlay hides our bind mounts
 		[ ! -e /etc/$name ] || mount --bind /etc/$name /usr/share/dns/$name
 	done
 fi

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# boot.sh DIRECTORY HOST: turns the namespaces that it runs in into a fresh Debian system named HOST, whose
-# changed files are in DIRECTORY. Hides the configuration of the real host. Starts no service.
+# boot.sh DIRECTORY HOST: turns the current namespaces into a fresh Debian system named HOST, storing changed
+# files in DIRECTORY. Hides the real host's configuration and starts no services.
 set -e
 directory=$1
 host=$2
@@ -10,7 +10,7 @@ here=$(dirname "$(readlink -f "$0")")
 source=${here%/tests/support/machine}
 
 mount --make-rprivate /
-mount --rbind "$source" /mnt # the mounts below may cover the sources
+mount --rbind "$source" /mnt # the mounts below may hide the source tree
 for name in etc var; do
 	mkdir "$directory/$name" "$directory/.$name"
 	mount -t overlay overlay "/$name" \
@@ -21,7 +21,7 @@ mount -t tmpfs -o mode=0755 local /usr/local
 mkdir -p /run/systemd/system /run/lock /usr/local/bin /usr/local/sbin /usr/local/share /var/home
 cp "$here/systemctl" "$here/journalctl" /usr/local/bin
 ln -s systemctl /usr/local/bin/service
-install -D /dev/null /run/systemd/timesync/synchronized # as systemd-timesyncd says so
+install -D /dev/null /run/systemd/timesync/synchronized # systemd-timesyncd's flag file
 # NSD names a directory in /tmp after its process id, which repeats between sandboxes.
 mount -t tmpfs -o mode=1777 tmp /tmp
 mkdir -p "$source"
@@ -48,7 +48,7 @@ meshd-tinc:x:64325:64325::/:/usr/sbin/nologin
 meshd-bounce:x:64326:64326::/:/usr/sbin/nologin
 END
 
-# No public CA signs anything here, and OpenSSL 3.0 takes long to load them all. An empty file is an error.
+# Public CAs are unused here and slow to load in OpenSSL 3.0. Keep one, since an empty file is an error.
 trusted=/etc/ssl/certs/ca-certificates.crt
 [ ! -e $trusted ] || sed -i '/END CERTIFICATE/q' $trusted
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# install-exim.sh DOMAIN...: replaces Postfix by Exim on a test machine, configured as the package does for
-# an "Internet site" with mailboxes for these domains.
+# install-exim.sh DOMAIN...: replaces Postfix with Exim on a test machine, using the package's "Internet site"
+# configuration with mailboxes for these domains.
 set -e
 "$(dirname "$0")/add-packages.sh" exim4-base exim4-config exim4-daemon-light
 rm -r /etc/postfix
