@@ -342,7 +342,7 @@ def test_list_accepts_mail_only_from_members(community):
     )
     with postfix_rules(community["dnat"].server, *rules):
         non_member = dataclasses.replace(LEGITIMATE, domain="shop.example")
-        assert same_reply(community, "dnat", "stranger", non_member).startswith("554")
+        assert same_reply(community, "dnat", "nonmember", non_member).startswith("554")
         assert same_reply(community, "dnat", "member", LEGITIMATE) == "250"
 
 

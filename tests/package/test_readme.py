@@ -56,7 +56,7 @@ class Friends(World):
     def __init__(self, roots, image):
         super().__init__()
         self.roots, self.image = roots, image
-        self.typed, self.recipients = set(), []
+        self.executed, self.recipients = set(), []
         self._is_over, self._sending = threading.Event(), threading.Lock()
         dnssec.sign_world(self)
         dnssec.make_postfix_check_dane(self.external)
@@ -84,7 +84,7 @@ class Friends(World):
         """Runs documented commands. `pasted` says whose key line each `friend add` gets."""
         outputs, pasted = [], iter(pasted)
         for name, line in commands:
-            self.typed.add((name, line))
+            self.executed.add((name, line))
             if line == "meshctl friend add":
                 self[name].answers["Paste"] = self[next(pasted)].key_line
             elif line == "meshctl init":
@@ -94,7 +94,7 @@ class Friends(World):
         return "".join(outputs)
 
     def run_until(self, command, *expected):
-        self.typed.add(command)
+        self.executed.add(command)
         return self[command[0]].type_until(command[1], *expected)
 
     def send(self, *recipients):
@@ -110,7 +110,7 @@ class Friends(World):
         self._sender.result()
 
     def wait_for_all_mail(self):
-        """Sends to everybody. Waits for these messages and all earlier ones; fails if any has bounced."""
+        """Mails every member. Waits for these messages and all earlier ones; fails if any has bounced."""
         self.mail.wait(range(1, max(self.send(*self.recipients)) + 1), SECONDS)
 
     def wait_until_green(self):
@@ -335,7 +335,7 @@ def test_every_documented_command_was_run(friends):
     """tests/systemd/test_home_and_vps.py covers the other walkthrough."""
     pages = ("README.md", GETTING_STARTED, CONTAINER_PAGE, OPERATIONS_PAGE, POOL_PAGE)
     commands = commands_in("".join(sandbox.read(SOURCE / page) for page in pages))
-    assert friends.typed == set(commands) - set(step("## Home server and VPS"))
+    assert friends.executed == set(commands) - set(step("## Home server and VPS"))
 
 
 def test_a_relay_keeps_the_vpn_after_a_purge_until_undo(friends):

@@ -86,7 +86,7 @@ class Home(Member):
 class Walkthrough(World):
     def __init__(self, build):
         super().__init__()
-        self._build, self.typed = build, []
+        self._build, self.executed = build, []
         dnssec.sign_world(self)
         self.set_zone(DOMAIN, OLD_SPF + OLD_MX)
         self.require_spf()
@@ -98,7 +98,7 @@ class Walkthrough(World):
     def run(self, commands):
         """Runs documented commands and pastes the key lines. Returns what the last one prints."""
         for name, line in commands:
-            self.typed.append((name, line))
+            self.executed.append((name, line))
             other = self["home" if name == "vps" else "vps"]
             self[name].answers |= dict.fromkeys(("If a friend sent you", "Paste"), other.key_line or "")
             output = self[name].install(self._build) if "apt install" in line else self[name].type(line)
@@ -172,7 +172,7 @@ def test_sends_outbound_message(story):
 def test_both_are_healthy_within_command_limit(story):
     story.wait_until_green("home", "mail is arriving")
     story.wait_until_green("vps", "is relaying for friends")
-    assert story.typed == step(STORY) and len(story.typed) <= COMMANDS_MAX
+    assert story.executed == step(STORY) and len(story.executed) <= COMMANDS_MAX
 
 
 def test_the_doctor_only_notes_the_exits_stock_resolver(story):
