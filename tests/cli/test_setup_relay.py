@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What `meshctl setup relay` reads and prints, for saved output of Docker, ss, nft and the server's test.
 
-tests/hosts and tests/e2e/test_in_front.py make these changes at real servers.
+tests/hosts and tests/e2e/test_relay_setup.py make these changes at real servers.
 """
 
 import json
