@@ -243,9 +243,8 @@ void render_alert(FILE *out, const json_t *view)
 		print_test(out);
 	else
 		print_findings(out, view);
+	print_outage(out, view);
 	fputc('\n', out);
-	if (print_outage(out, view))
-		fputc('\n', out);
 	print_wrapped_with(out, 0,
 	        _("Sent by %s. For safety, alerts never quote replies from other servers. For full details, "
 	          "log in and run:\n  meshctl status"),

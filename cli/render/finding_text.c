@@ -398,8 +398,7 @@ void finding_print_remedy(FILE *out, const json_t *view, const json_t *finding, 
 	if (cause != NULL) {
 		finding_print(out, view, cause, indent);
 	} else if (text.remedy[0] != '\0') {
-		if (indent == 0) /* an indented finding stays in one block */
-			fputc('\n', out);
+		fputc('\n', out);
 		print_indented(out, indent, text.remedy);
 	}
 	finding_text_free(&text);

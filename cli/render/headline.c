@@ -71,6 +71,8 @@ static json_t *state_description_new(const json_t *view, bool is_healthy)
 
 	if (field_equals(view, "state", "mail_arrives"))
 		return json_sprintf(_("mail is arriving at %s%s"), name, but);
+	if (field_equals(view, "state", "relaying") && json_array_size(json_object_get(view, "serves")) == 0)
+		return json_sprintf(_("%s is ready to start relaying for friends%s"), name, but);
 	if (field_equals(view, "state", "relaying"))
 		return json_sprintf(_("%s is relaying for friends%s"), name, but);
 	if (field_equals(view, "state", "publishing"))

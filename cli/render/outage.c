@@ -73,7 +73,7 @@ struct outage_sentence rescue_sentence(const json_t *view)
 	return sentence;
 }
 
-bool print_outage(FILE *out, const json_t *view)
+void print_outage(FILE *out, const json_t *view)
 {
 	const struct outage_sentence sentences[] = {
 	        waiting_sentence(view), rescue_sentence(view), backlog_sentence(view)};
@@ -81,9 +81,10 @@ bool print_outage(FILE *out, const json_t *view)
 
 	for (size_t i = 0; i < sizeof sentences / sizeof *sentences; i++) {
 		if (sentences[i].text[0] != '\0') {
+			if (!has_any)
+				fputc('\n', out);
 			print_wrapped(out, 0, sentences[i].text);
 			has_any = true;
 		}
 	}
-	return has_any;
 }

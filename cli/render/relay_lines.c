@@ -49,7 +49,8 @@ static void print_withdrawal_note(FILE *out, const json_t *view, const json_t *r
 	else if (field_flag(relay, "is_left_out"))
 		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(problems, standing));
 	else
-		fprintf(out, _("Still in DNS because most of your relays are failing, but\n  %s.\n"),
+		fprintf(out,
+		        _("Currently, %s.\n  It stays in DNS because most of your relays are failing.\n"),
 		        code_text_get(problems, standing));
 }
 

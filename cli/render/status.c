@@ -270,14 +270,14 @@ static void print_status(FILE *out, const json_t *view, bool has_summary)
 	}
 	if (cause != NULL)
 		print_cause(out, view, cause);
-	else
-		print_outage(out, view);
 	print_other_diagnoses(out, view);
 	print_other_findings(out, view, true);
 	if (has_summary) {
 		print_summary(out, view);
 		print_relay_lines(out, view);
 	}
+	if (cause == NULL)
+		print_outage(out, view);
 	print_other_findings(out, view, false);
 	print_pool_migration(out, view);
 }

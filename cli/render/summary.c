@@ -127,7 +127,7 @@ static void print_relaying_row(struct summary *summary, const json_t *view)
 		                (unsigned long)queued),
 		        queued, age_text(field_integer(view, "queued_oldest_age_s")).text);
 	else if (json_array_size(serves) == 0 && field_equals(view, "state", "relaying"))
-		fputs(_(" (ready, waiting for a friend's MX record)"), out);
+		fputs(_(" (waiting for a friend's MX record)"), out);
 	else if (json_array_size(serves) > 0 && is_queue_known(view))
 		fputs(_(" (queue empty)"), out);
 }

@@ -206,4 +206,4 @@ def run(options):
     # Make sure the community still works, since a broken one would also look cheap.
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)
     lab.wait_for_status("paz", "mail is arriving", seconds=5)
-    lab.wait_for_status("rosa", "is relaying for friends", seconds=5)
+    lab.wait_for_status("rosa", "relaying for friends", seconds=5)

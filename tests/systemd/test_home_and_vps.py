@@ -139,7 +139,7 @@ def test_make_the_vps_a_relay_and_an_exit(story):
 
 def test_vps_is_healthy_once_home_joins(story):
     assert "luz is now your friend" in story.run(step("### 2. Connect"))
-    story.wait_until_green("vps", "is relaying for friends")
+    story.wait_until_green("vps", "relaying for friends")
 
 
 def test_status_prints_the_records_and_then_asks_for_a_message(story):
@@ -171,7 +171,7 @@ def test_sends_outbound_message(story):
 
 def test_both_are_healthy_within_command_limit(story):
     story.wait_until_green("home", "mail is arriving")
-    story.wait_until_green("vps", "is relaying for friends")
+    story.wait_until_green("vps", "relaying for friends")
     assert story.executed == step(STORY) and len(story.executed) <= COMMANDS_MAX
 
 
@@ -240,7 +240,7 @@ def test_replace_the_vps(story):
     home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: after the move\n\n")
     assert "Received-SPF: pass" in story.wait_for_message("after the move")
     story.wait_until_green("home", "mail is arriving", "meshctl check")
-    story.wait_until_green("vps", "is relaying for friends")
+    story.wait_until_green("vps", "relaying for friends")
 
 
 def test_mta_sts_domain_works_without_pool(story):
