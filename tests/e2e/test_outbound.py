@@ -13,7 +13,7 @@ import dkim
 import pytest
 
 from tests.e2e import homes, outbound_setup
-from tests.e2e.outbound import SETUP
+from tests.e2e.outbound_setup import SETUP
 from tests.support import dnssec, schema
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
