@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/log.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,123 +14,106 @@
 
 static const struct {
 	int priority;
+	const char *name; /* stored in events.log and matched by meshctl, so it must not change */
 	const char *text;
 } events[EVENT_CODES] = {
-        [EVENT_SUPPRESSED] = {LOG_NOTICE, "events suppressed"},
+        [EVENT_SUPPRESSED] = {LOG_NOTICE, "events_suppressed", "events suppressed"},
 
-        [EVENT_PEER_UP] = {LOG_INFO, "peer up"},
-        [EVENT_PEER_DOWN] = {LOG_NOTICE, "peer down"},
-        [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer refused"},
-        [EVENT_DIAL_FAILED] = {LOG_NOTICE, "dial failed"},
-        [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message rejected"},
-        [EVENT_ERROR_REPORTED] = {LOG_WARNING, "peer rejected our input"},
+        [EVENT_PEER_UP] = {LOG_INFO, "peer_up", "peer up"},
+        [EVENT_PEER_DOWN] = {LOG_NOTICE, "peer_down", "peer down"},
+        [EVENT_PEER_REFUSED] = {LOG_NOTICE, "peer_refused", "peer refused"},
+        [EVENT_DIAL_FAILED] = {LOG_NOTICE, "dial_failed", "dial failed"},
+        [EVENT_MESSAGE_REJECTED] = {LOG_WARNING, "message_rejected", "message rejected"},
+        [EVENT_ERROR_REPORTED] = {LOG_WARNING, "peer_has_rejected_our_input", "peer rejected our input"},
 
-        [EVENT_MEMBER_ADDED] = {LOG_INFO, "member added"},
-        [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member removed"},
-        [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document deferred"},
-        [EVENT_PUBLIC_ADDRESS_FOUND] = {LOG_NOTICE, "new public address"},
-        [EVENT_CLONE_DETECTED] = {LOG_ERR, "another server is using our key"},
-        [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document rejected"},
-        [EVENT_CARD_TRUNCATED] = {LOG_ERR, "too many domains to announce"},
+        [EVENT_MEMBER_ADDED] = {LOG_INFO, "member_added", "member added"},
+        [EVENT_MEMBER_REMOVED] = {LOG_INFO, "member_removed", "member removed"},
+        [EVENT_DOCUMENT_DEFERRED] = {LOG_INFO, "document_deferred", "document deferred"},
+        [EVENT_PUBLIC_ADDRESS_FOUND] = {LOG_NOTICE, "new_public_address", "new public address"},
+        [EVENT_CLONE_DETECTED] = {LOG_ERR, "another_server_signs_with_our_key",
+                "another server is using our key"},
+        [EVENT_DOCUMENT_REJECTED] = {LOG_WARNING, "document_rejected", "document rejected"},
+        [EVENT_CARD_TRUNCATED] = {LOG_ERR, "own_card_has_no_space_for_all_domains",
+                "too many domains to announce"},
 
-        [EVENT_ROUTE_ADDED] = {LOG_NOTICE, "route added"},
-        [EVENT_ROUTE_HELD] = {LOG_WARNING, "route held"},
-        [EVENT_ROUTE_EXPIRED] = {LOG_NOTICE, "route expired"},
-        [EVENT_ROUTE_DELETED] = {LOG_INFO, "route deleted"},
-        [EVENT_MAPS_WRITTEN] = {LOG_INFO, "maps written"},
-        [EVENT_MAPS_FAILED] = {LOG_ERR, "maps not written"},
-        [EVENT_ROUTE_MOVED] = {LOG_NOTICE, "route moved"},
-        [EVENT_ROUTE_RESUMED] = {LOG_NOTICE, "route resumed"},
-        [EVENT_NEXT_HOP_CHANGED] = {LOG_NOTICE, "next hop changed"},
-        [EVENT_QUOTA_EXCEEDED] = {LOG_WARNING, "queue quota exceeded"},
-        [EVENT_QUOTA_OK] = {LOG_NOTICE, "queue below quota"},
-        [EVENT_HOME_UP] = {LOG_NOTICE, "home up"},
-        [EVENT_HOME_DOWN] = {LOG_WARNING, "home down"},
-        [EVENT_QUEUE_FLUSHED] = {LOG_INFO, "queue flushed"},
-        [EVENT_MX_CHANGED] = {LOG_NOTICE, "mx changed"},
-        [EVENT_MX_LOOKUP_FAILED] = {LOG_WARNING, "mx lookup failed"},
-        [EVENT_OUTBOUND_DEFERRED] = {LOG_NOTICE, "outbound mail deferred"},
+        [EVENT_ROUTE_ADDED] = {LOG_NOTICE, "route_added", "route added"},
+        [EVENT_ROUTE_HELD] = {LOG_WARNING, "route_held", "route held"},
+        [EVENT_ROUTE_EXPIRED] = {LOG_NOTICE, "route_expired", "route expired"},
+        [EVENT_ROUTE_DELETED] = {LOG_INFO, "route_deleted", "route deleted"},
+        [EVENT_MAPS_WRITTEN] = {LOG_INFO, "maps_written", "maps written"},
+        [EVENT_MAPS_FAILED] = {LOG_ERR, "maps_not_written", "maps not written"},
+        [EVENT_ROUTE_MOVED] = {LOG_NOTICE, "route_moved", "route moved"},
+        [EVENT_ROUTE_RESUMED] = {LOG_NOTICE, "route_resumed", "route resumed"},
+        [EVENT_NEXT_HOP_CHANGED] = {LOG_NOTICE, "next_hop_changed", "next hop changed"},
+        [EVENT_QUOTA_EXCEEDED] = {LOG_WARNING, "queue_quota_used_up", "queue quota exceeded"},
+        [EVENT_QUOTA_OK] = {LOG_NOTICE, "queue_below_quota", "queue below quota"},
+        [EVENT_HOME_UP] = {LOG_NOTICE, "home_up", "home up"},
+        [EVENT_HOME_DOWN] = {LOG_WARNING, "home_down", "home down"},
+        [EVENT_QUEUE_FLUSHED] = {LOG_INFO, "queue_flushed", "queue flushed"},
+        [EVENT_MX_CHANGED] = {LOG_NOTICE, "mx_changed", "mx changed"},
+        [EVENT_MX_LOOKUP_FAILED] = {LOG_WARNING, "mx_lookup_failed", "mx lookup failed"},
+        [EVENT_OUTBOUND_DEFERRED] = {LOG_NOTICE, "outbound_mail_deferred", "outbound mail deferred"},
 
-        [EVENT_MTA_UP] = {LOG_INFO, "mta up"},
-        [EVENT_MTA_DOWN] = {LOG_ERR, "mta down"},
-        [EVENT_QUEUE_LISTING_FAILED] = {LOG_ERR, "cannot list queue"},
-        [EVENT_QUEUE_LISTING_OK] = {LOG_NOTICE, "queue listing recovered"},
+        [EVENT_MTA_UP] = {LOG_INFO, "mta_up", "mta up"},
+        [EVENT_MTA_DOWN] = {LOG_ERR, "mta_down", "mta down"},
+        [EVENT_QUEUE_LISTING_FAILED] = {LOG_ERR, "queue_not_listed", "cannot list queue"},
+        [EVENT_QUEUE_LISTING_OK] = {LOG_NOTICE, "queue_listed_again", "queue listing recovered"},
 
-        [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay published"},
-        [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay withdrawn"},
-        [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "relay test passed"},
-        [EVENT_CANARIES_FAIL] = {LOG_WARNING, "relay test failed"},
-        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay selected for DNS"},
-        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay excluded from DNS"},
-        [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone written"},
-        [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay probe changed"},
-        [EVENT_ZONE_FAILED] = {LOG_ERR, "zone not written"},
-        [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "zone record skipped"},
-        [EVENT_DS_ADDED] = {LOG_NOTICE, "DS record found"},
-        [EVENT_DS_REMOVED] = {LOG_NOTICE, "DS record removed"},
-        [EVENT_DNSKEY_ADDED] = {LOG_NOTICE, "DNSKEY found for DS record"},
+        [EVENT_RELAY_PUBLISHED] = {LOG_INFO, "relay_published", "relay published"},
+        [EVENT_RELAY_WITHDRAWN] = {LOG_NOTICE, "relay_withdrawn", "relay withdrawn"},
+        [EVENT_CANARIES_ARRIVE] = {LOG_INFO, "canaries_arrive_through_relay", "relay test passed"},
+        [EVENT_CANARIES_FAIL] = {LOG_WARNING, "canaries_fail_at_relay", "relay test failed"},
+        [EVENT_RELAY_LISTED] = {LOG_INFO, "relay_listed_for_dns_in_our_card", "relay selected for DNS"},
+        [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay_left_out_of_dns_by_our_card", "relay excluded from DNS"},
+        [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone_written", "zone written"},
+        [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay_probe_changed", "relay probe changed"},
+        [EVENT_ZONE_FAILED] = {LOG_ERR, "zone_not_written", "zone not written"},
+        [EVENT_RECORD_SKIPPED] = {LOG_WARNING, "record_left_out_of_the_zone", "zone record skipped"},
+        [EVENT_DS_ADDED] = {LOG_NOTICE, "ds_record_found", "DS record found"},
+        [EVENT_DS_REMOVED] = {LOG_NOTICE, "ds_record_gone", "DS record removed"},
+        [EVENT_DNSKEY_ADDED] = {LOG_NOTICE, "key_of_ds_record_found", "DNSKEY found for DS record"},
 
-        [EVENT_HEALTH_OK] = {LOG_NOTICE, "health ok"},
-        [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health failed"},
-        [EVENT_WARNING_RAISED] = {LOG_WARNING, "warning raised"},
-        [EVENT_WARNING_CLEARED] = {LOG_INFO, "warning cleared"},
-        [EVENT_ALERT_RAISED] = {LOG_ERR, "alert raised"},
-        [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert cleared"},
-        [EVENT_ALERT_FAILED] = {LOG_ERR, "alert not sent"},
-        [EVENT_ALERT_ADDRESS_CHANGED] = {LOG_INFO, "alert address changed"},
-        [EVENT_OUTAGE_NOTICE] = {LOG_NOTICE, "outage notice mailed"},
-        [EVENT_QUARANTINE_NOTICE] = {LOG_INFO, "quarantine notice mailed"},
+        [EVENT_HEALTH_OK] = {LOG_NOTICE, "health_ok", "health ok"},
+        [EVENT_HEALTH_FAILED] = {LOG_WARNING, "health_failed", "health failed"},
+        [EVENT_WARNING_RAISED] = {LOG_WARNING, "warning_raised", "warning raised"},
+        [EVENT_WARNING_CLEARED] = {LOG_INFO, "warning_cleared", "warning cleared"},
+        [EVENT_ALERT_RAISED] = {LOG_ERR, "alert_raised", "alert raised"},
+        [EVENT_ALERT_CLEARED] = {LOG_NOTICE, "alert_cleared", "alert cleared"},
+        [EVENT_ALERT_FAILED] = {LOG_ERR, "alert_not_sent", "alert not sent"},
+        [EVENT_ALERT_ADDRESS_CHANGED] = {LOG_INFO, "alert_address_changed", "alert address changed"},
+        [EVENT_OUTAGE_NOTICE] = {LOG_NOTICE, "absence_notice_mailed", "outage notice mailed"},
+        [EVENT_QUARANTINE_NOTICE] = {LOG_INFO, "quarantine_notice_mailed", "quarantine notice mailed"},
 
-        [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening for relays"},
-        [EVENT_INGRESS_LISTEN_FAILED] = {LOG_ERR, "cannot listen for relays"},
-        [EVENT_INGRESS_CONFIG_INVALID] = {LOG_ERR, "configuration invalid, see meshctl status"},
-        [EVENT_RELAY_REFUSED] = {LOG_NOTICE, "connection refused"},
-        [EVENT_SERVER_OK] = {LOG_NOTICE, "mail server ok"},
-        [EVENT_SERVER_FAILED] = {LOG_ERR, "mail server failed"},
-        [EVENT_ROUTING_RULE_MISSING] = {LOG_ERR, "routing rule missing"},
-        [EVENT_SPOOL_FAILED] = {LOG_ERR, "message not stored"},
-        [EVENT_SMARTHOST_OPEN] = {LOG_INFO, "smarthost port open"},
-        [EVENT_SMARTHOST_CLOSED] = {LOG_INFO, "smarthost port closed"},
-        [EVENT_SMARTHOST_FAILED] = {LOG_ERR, "cannot open smarthost port"},
-        [EVENT_LOGIN_FAILED] = {LOG_NOTICE, "smarthost login failed"},
+        [EVENT_INGRESS_LISTENING] = {LOG_INFO, "listening_for_relays", "listening for relays"},
+        [EVENT_INGRESS_LISTEN_FAILED] = {LOG_ERR, "cannot_listen_for_relays", "cannot listen for relays"},
+        [EVENT_INGRESS_CONFIG_INVALID] = {LOG_ERR, "configuration_invalid_see_meshctl_status",
+                "configuration invalid, see meshctl status"},
+        [EVENT_RELAY_REFUSED] = {LOG_NOTICE, "connection_refused", "connection refused"},
+        [EVENT_SERVER_OK] = {LOG_NOTICE, "mail_server_ok", "mail server ok"},
+        [EVENT_SERVER_FAILED] = {LOG_ERR, "mail_server_failed", "mail server failed"},
+        [EVENT_ROUTING_RULE_MISSING] = {LOG_ERR, "routing_rule_missing", "routing rule missing"},
+        [EVENT_SPOOL_FAILED] = {LOG_ERR, "message_not_stored", "message not stored"},
+        [EVENT_SMARTHOST_OPEN] = {LOG_INFO, "smarthost_port_open", "smarthost port open"},
+        [EVENT_SMARTHOST_CLOSED] = {LOG_INFO, "smarthost_port_closed", "smarthost port closed"},
+        [EVENT_SMARTHOST_FAILED] = {LOG_ERR, "cannot_open_smarthost_port", "cannot open smarthost port"},
+        [EVENT_LOGIN_FAILED] = {LOG_NOTICE, "smarthost_login_failed", "smarthost login failed"},
 
-        [EVENT_STARTED] = {LOG_NOTICE, "started"},
-        [EVENT_STOPPED] = {LOG_NOTICE, "stopped"},
-        [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration reloaded"},
-        [EVENT_CONFIG_ERROR] = {LOG_ERR, "configuration rejected"},
-        [EVENT_VPN_ADDRESS_LOST] = {LOG_WARNING, "VPN address missing"},
-        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "VPN address restored"},
-        [EVENT_LISTEN_FAILED] = {LOG_ERR, "cannot listen for sessions"},
-        [EVENT_PUBLIC_ADDRESS_CHANGED] = {LOG_WARNING, "public address differs from meshd.conf"},
-        [EVENT_STATE_DB_DAMAGED] = {LOG_WARNING, "state DB damaged"},
-        [EVENT_STATE_DB_FAILED] = {LOG_ERR, "state DB not written"},
-        [EVENT_STATE_DB_RECOVERED] = {LOG_NOTICE, "state DB recovered"},
-        [EVENT_JOB_FAILED] = {LOG_WARNING, "job failed"},
-        [EVENT_JOB_TIMED_OUT] = {LOG_WARNING, "job timed out"},
-        [EVENT_JOB_MALFORMED] = {LOG_ERR, "job output malformed"},
-        [EVENT_JOB_RECOVERED] = {LOG_NOTICE, "job recovered"},
-};
-
-/* JSON names are stored in events.log and matched by meshctl. To reword an event, keep its name here. */
-static const char *const json_names[EVENT_CODES] = {
-        [EVENT_ERROR_REPORTED] = "peer_has_rejected_our_input",
-        [EVENT_CLONE_DETECTED] = "another_server_signs_with_our_key",
-        [EVENT_CARD_TRUNCATED] = "own_card_has_no_space_for_all_domains",
-        [EVENT_QUOTA_EXCEEDED] = "queue_quota_used_up",
-        [EVENT_QUEUE_LISTING_FAILED] = "queue_not_listed",
-        [EVENT_QUEUE_LISTING_OK] = "queue_listed_again",
-        [EVENT_CANARIES_ARRIVE] = "canaries_arrive_through_relay",
-        [EVENT_CANARIES_FAIL] = "canaries_fail_at_relay",
-        [EVENT_RELAY_LISTED] = "relay_listed_for_dns_in_our_card",
-        [EVENT_RELAY_UNLISTED] = "relay_left_out_of_dns_by_our_card",
-        [EVENT_RECORD_SKIPPED] = "record_left_out_of_the_zone",
-        [EVENT_DS_REMOVED] = "ds_record_gone",
-        [EVENT_DNSKEY_ADDED] = "key_of_ds_record_found",
-        [EVENT_OUTAGE_NOTICE] = "absence_notice_mailed",
-        [EVENT_VPN_ADDRESS_BACK] = "vpn_address_back",
-        [EVENT_STATE_DB_RECOVERED] = "state_db_written_again",
-        [EVENT_JOB_MALFORMED] = "job_output_not_understood",
-        [EVENT_JOB_RECOVERED] = "job_works_again",
+        [EVENT_STARTED] = {LOG_NOTICE, "started", "started"},
+        [EVENT_STOPPED] = {LOG_NOTICE, "stopped", "stopped"},
+        [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration_reloaded", "configuration reloaded"},
+        [EVENT_CONFIG_ERROR] = {LOG_ERR, "configuration_rejected", "configuration rejected"},
+        [EVENT_VPN_ADDRESS_LOST] = {LOG_WARNING, "vpn_address_missing", "VPN address missing"},
+        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "vpn_address_back", "VPN address restored"},
+        [EVENT_LISTEN_FAILED] = {LOG_ERR, "cannot_listen_for_sessions", "cannot listen for sessions"},
+        [EVENT_PUBLIC_ADDRESS_CHANGED] = {LOG_WARNING, "public_address_differs_from_meshdconf",
+                "public address differs from meshd.conf"},
+        [EVENT_STATE_DB_DAMAGED] = {LOG_WARNING, "state_db_damaged", "state DB damaged"},
+        [EVENT_STATE_DB_FAILED] = {LOG_ERR, "state_db_not_written", "state DB not written"},
+        [EVENT_STATE_DB_RECOVERED] = {LOG_NOTICE, "state_db_written_again", "state DB recovered"},
+        [EVENT_JOB_FAILED] = {LOG_WARNING, "job_failed", "job failed"},
+        [EVENT_JOB_TIMED_OUT] = {LOG_WARNING, "job_timed_out", "job timed out"},
+        [EVENT_JOB_MALFORMED] = {LOG_ERR, "job_output_not_understood", "job output malformed"},
+        [EVENT_JOB_RECOVERED] = {LOG_NOTICE, "job_works_again", "job recovered"},
 };
 
 static void print_field(FILE *out, const char *name, const char *value)
@@ -215,19 +197,9 @@ void log_event(const struct event *event)
 	log_write(&record);
 }
 
-struct event_name log_event_name(enum event_code code)
+const char *log_event_name(enum event_code code)
 {
-	const char *text = json_names[code] != NULL ? json_names[code] : events[code].text;
-	struct event_name name = {""};
-	size_t used = 0;
-
-	for (const char *at = text; *at != '\0' && used + 1 < sizeof name.text; at++) {
-		if (isalnum((unsigned char)*at))
-			name.text[used++] = (char)tolower((unsigned char)*at);
-		else if (*at == ' ' || *at == '_')
-			name.text[used++] = '_';
-	}
-	return name;
+	return events[code].name;
 }
 
 const char *log_priority_name(int priority)

@@ -20,13 +20,8 @@ int log_format(const struct event_record *record, char line[LOG_LINE_SIZE]);
 void log_write(const struct event_record *record);
 void log_event(const struct event *event);
 
-/* An event's JSON name. Defaults to its text in snake case, such as "route_added". */
-struct event_name {
-	char text[64];
-};
-
-/* Returns the JSON name of the event `code`. */
-struct event_name log_event_name(enum event_code code);
+/* Returns the JSON name of an event, such as "route_added"; static storage. */
+const char *log_event_name(enum event_code code);
 
 /* Returns "error", "warning", "notice" or "info"; static storage. */
 const char *log_priority_name(int priority);

@@ -228,9 +228,9 @@ json_t *json_log_entry(const struct event_record *record, int64_t time_s)
 
 	set_integer(object, "time", time_s);
 	set_text(object, "priority", log_priority_name(priority));
-	set_text(object, "event", log_event_name(record->code).text);
+	set_text(object, "event", log_event_name(record->code));
 	if (record->code == EVENT_SUPPRESSED)
-		set_text(object, "suppressed", log_event_name(record->suppressed).text);
+		set_text(object, "suppressed", log_event_name(record->suppressed));
 	set_optional_text(object, "domain", record->domain);
 	set_optional_text(object, "member", record->member.name);
 	set_optional_text(object, "key", record->member.key);

@@ -87,10 +87,9 @@ def test_health_is_503_while_mail_is_down_or_nobody_knows(site, state, answer):
 
 def test_each_event_that_the_page_words_is_one_of_meshd():
     source = (SOURCE / "agent/log.c").read_text(encoding="utf-8")
-    # Entries in json_names come later in the file, so they override the log text.
-    texts = dict(re.findall(r'\[(EVENT_\w+)\] = (?:\{LOG_\w+, )?"(.*)"', source)).values()
+    names = re.findall(r'\{LOG_\w+, "(\w+)"', source)
     worded = re.findall(r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8"))
-    assert worded and set(worded) <= {text.lower().replace(" ", "_") for text in texts}
+    assert worded and set(worded) <= set(names)
 
 
 def test_without_meshd_both_resources_say_so(site):

@@ -35,7 +35,7 @@ static job_done_fn *job_done;
 
 void agent_log(struct agent *agent, const struct event *event)
 {
-	called("%s", log_event_name(event->code).text);
+	called("%s", log_event_name(event->code));
 }
 
 struct timestamp agent_now(void)
@@ -288,8 +288,8 @@ static void assert_logged_once(enum job_error error, unsigned rejected, enum eve
 	job_done(&effects, &(struct job_result){.error = error, .rejected = rejected});
 	job_done(&effects, &(struct job_result){.error = JOB_ERROR_FAILED});
 	job_done(&effects, &(struct job_result){.error = JOB_OK});
-	snprintf(expected, sizeof expected, "%s; result; result; %s; result", log_event_name(code).text,
-	        log_event_name(EVENT_JOB_RECOVERED).text);
+	snprintf(expected, sizeof expected, "%s; result; result; %s; result", log_event_name(code),
+	        log_event_name(EVENT_JOB_RECOVERED));
 	assert_calls(expected);
 }
 

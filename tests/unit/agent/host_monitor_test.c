@@ -36,7 +36,7 @@ static struct machine {
 
 void agent_log(struct agent *agent, const struct event *event)
 {
-	called("%s", log_event_name(event->code).text);
+	called("%s", log_event_name(event->code));
 }
 
 struct timestamp agent_now(void)
