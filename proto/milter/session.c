@@ -13,18 +13,18 @@ enum {
 	SMTP_CLOSING = 421,
 };
 
-static const char reply_retry[] = "451 4.4.2 The recipient's server has not answered";
+static const char reply_retry[] = "451 4.4.2 The recipient's server did not respond";
 static const char reply_not_listed[] =
-        "450 4.1.1 The recipient's server is away, and has not listed this address";
+        "450 4.1.1 The recipient's server is down and this address is not on its recipient list";
 static const char reply_over_quota[] = /* also used if the queue cannot be listed (SPEC 8.12) */
-        "452 4.2.2 The queue quota for this domain is used up at this relay, or cannot be checked";
+        "452 4.2.2 The queue quota for this domain is exceeded or cannot be checked";
 static const char reply_masked[] =
-        "451 4.4.1 The recipient's server is away, and this relay queues no mail from private addresses";
+        "451 4.4.1 The recipient's server is down and mail from private addresses is not queued";
 static const char reply_too_large[] =
-        "452 4.3.4 The recipient's server is away, and takes no message of this size";
+        "452 4.3.4 The recipient's server is down and the message exceeds its size limit";
 static const char reply_other_home[] = "452 4.5.3 Send to this recipient in another transaction";
-static const char reply_no_route[] = "451 4.1.2 This relay has no route for the domain as it is spelt";
-static const char reply_bad_sender[] = "451 4.1.7 This relay cannot pass the sender's address on";
+static const char reply_no_route[] = "451 4.1.2 This relay has no route for this form of the domain name";
+static const char reply_bad_sender[] = "451 4.1.7 Unsupported sender address syntax";
 
 /*
  * Returns the policy inputs for the message. A private client is not masked for the local ingress, which

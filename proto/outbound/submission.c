@@ -17,9 +17,9 @@ static const char reply_logged_in[] = "235 2.7.0 Authentication successful\r\n";
 static const char reply_wrong_login[] =
         "454 4.7.0 Wrong user name or password. See: meshctl setup outbound\r\n";
 static const char reply_no_login[] =
-        "451 4.7.0 STARTTLS and AUTH PLAIN come first. See: meshctl setup outbound\r\n";
-static const char reply_no_domain[] = "451 4.3.5 This home claims no domain to send from\r\n";
-static const char reply_unsupported_address[] = "451 4.1.3 The recipient's address cannot be passed on\r\n";
+        "451 4.7.0 STARTTLS and AUTH PLAIN are required. See: meshctl setup outbound\r\n";
+static const char reply_no_domain[] = "451 4.3.5 No domain is configured. See: meshctl status\r\n";
+static const char reply_unsupported_address[] = "451 4.1.3 Unsupported recipient address syntax\r\n";
 static const char reply_busy[] = "421 4.3.2 Too many connections\r\n";
 
 /* --- Authentication --- */
@@ -249,7 +249,7 @@ void submission_answer(
 	session->request = SUBMIT_NOTHING;
 	if (exit_name[0] == '\0')
 		snprintf(session->smtp.reply, sizeof session->smtp.reply,
-		        "451 4.3.5 There is no exit. See: meshctl status\r\n");
+		        "451 4.3.5 No exit is available. See: meshctl status\r\n");
 	else
 		snprintf(session->smtp.reply, sizeof session->smtp.reply, "%u %u.0.0 Exit %s: %s\r\n", code,
 		        code / 100, exit_name, reason_as_text(*reason).text);

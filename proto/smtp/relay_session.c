@@ -10,7 +10,8 @@
 #include "proto/wire/canary.h"
 
 static const char reply_greeting[] = "220 ingress.invalid ESMTP\r\n";
-static const char reply_not_claimed[] = "451 4.1.2 This home does not claim the domain\r\n";
+static const char reply_not_claimed[] =
+        "451 4.1.2 The recipient's server is not configured for this domain\r\n";
 /* Omits SIZE, so that relays keep the limit last advertised by the mail server. */
 static const char reply_rescue_ehlo[] = "250-ingress.invalid\r\n"
                                         "250-PIPELINING\r\n"
@@ -22,14 +23,13 @@ static const char *const answer_replies[ANSWERS] = {
         [ANSWER_OK] = SMTP_REPLY_OK,
         [ANSWER_DEFERRED] = "451 4.3.0 Deferred by the recipient's server\r\n",
         [ANSWER_NO_CLIENT] = "451 4.4.4 The recipient's server cannot be reached from this address\r\n",
-        [ANSWER_DENIED] = "451 4.3.2 The recipient takes no new mail through this relay\r\n",
-        [ANSWER_MOVED] = "451 4.1.6 The domain's MX names another server now\r\n",
-        [ANSWER_NO_SPACE] = "452 4.3.1 No space for the message at the home\r\n",
-        [ANSWER_UNSUPPORTED_ADDRESS] =
-                "451 4.1.3 The sender's or the recipient's address cannot be passed on\r\n",
-        [ANSWER_LOOP] = "451 4.4.6 The message has come to this home for the third time\r\n",
-        [ANSWER_TOO_LARGE] = "452 4.3.4 The message is too large for this home\r\n",
-        [ANSWER_HARMFUL_ADDRESS] = "553 5.1.3 An address has routing or control characters\r\n",
+        [ANSWER_DENIED] = "451 4.3.2 The recipient no longer accepts mail through this relay\r\n",
+        [ANSWER_MOVED] = "451 4.1.6 The domain's MX now points to another server\r\n",
+        [ANSWER_NO_SPACE] = "452 4.3.1 Insufficient storage on the recipient's server\r\n",
+        [ANSWER_UNSUPPORTED_ADDRESS] = "451 4.1.3 Unsupported sender or recipient address syntax\r\n",
+        [ANSWER_LOOP] = "451 4.4.6 Mail loop detected\r\n",
+        [ANSWER_TOO_LARGE] = "452 4.3.4 The message is too large for the recipient's server\r\n",
+        [ANSWER_HARMFUL_ADDRESS] = "553 5.1.3 Address contains routing or control characters\r\n",
         [ANSWER_SERVER_DOWN] = "421 4.4.1 The recipient's server is not available\r\n",
 };
 

@@ -17,7 +17,7 @@ enum {
 
 #define SMTP_REPLY_OK "250 2.0.0 Ok\r\n"
 #define SMTP_REPLY_BYE "221 2.0.0 Bye\r\n"
-#define SMTP_REPLY_BAD_COMMAND "451 4.5.1 Command not understood here\r\n"
+#define SMTP_REPLY_BAD_COMMAND "451 4.5.1 Invalid or unexpected command\r\n"
 #define SMTP_REPLY_TOO_MANY_ERRORS "421 4.7.0 Too many errors\r\n"
 #define SMTP_REPLY_TOO_MANY_RECIPIENTS "452 4.5.3 Too many recipients\r\n"
 

@@ -16,7 +16,7 @@ from tests.support import sandbox
 pytestmark = pytest.mark.namespaces(seconds=20)
 
 UNKNOWN, GREYLISTED, SPAM = "550 5.1.1 Who?", "450 4.2.0 Greylisted", "554 5.7.1 Spam"
-HARMFUL = "553 5.1.3 An address has routing or control characters"
+HARMFUL = "553 5.1.3 Address contains routing or control characters"
 STEPS = ["greeting", "EHLO", "MAIL", "RCPT", "DATA", "."]
 
 

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.namespaces(seconds=5)
 
 KEY_FILE = "/etc/postfix/tls.pem"
 SOCKET = "\0milter"
-CONTINUE, DISCARD, RETRY = "c", "d", "y451 4.4.2 The recipient's server has not answered"
+CONTINUE, DISCARD, RETRY = "c", "d", "y451 4.4.2 The recipient's server did not respond"
 
 
 class Milter:

@@ -329,7 +329,7 @@ class TestRelay:
         for recipient in (home.user, f'"a b"@{home.domain.upper()}'):
             reply = rcpt(recipient)
             assert reply.startswith("452 4.2.2")
-            assert "queue quota for this domain is used up at this relay, or cannot be checked" in reply
+            assert "queue quota for this domain is exceeded or cannot be checked" in reply
 
     # --- the queue ---
 

@@ -304,7 +304,7 @@ def pool(record):
         subject = f"{answer.home}'s name at {answer.publisher}"
         relays = {*RELAYS, LIAR} if answer.home in FILTERED_HOMES else set(RELAYS)
         if answer.owners is None:
-            yield _excused(subject, "the name server has not answered")
+            yield _excused(subject, "the name server did not respond")
         else:
             is_right = answer.owners and answer.owners <= relays
             yield _case(subject, not is_right, f"has the addresses of {sorted(answer.owners)}")
