@@ -74,8 +74,8 @@ explain_unreachable() {
 		firewall_fix=$(loopback_allow_commands)
 		[ -z "$firewall_fix" ] ||
 			info "If the firewall is dropping them, add these rules to its saved \
-			configuration and run:
-			%s" "  $firewall_fix"
+				configuration and run:
+				%s" "  $firewall_fix"
 		;;
 	*) info "Your mail server is not responding on port %s. Make sure that it is running." "$1" ;;
 	esac
