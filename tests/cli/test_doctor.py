@@ -46,7 +46,7 @@ def test_a_silent_check_has_passed(server, doctor):
         ('run_check() { echo "$unset"; }', "did not finish"),
         ("jq() { return 137; }; run_check() { fact ntp_off; :; }", "status 137"),
         ("run_check() { exit 9; }", "status 9"),
-        ("needs='sh no-such-tool'; run_check() { fact ntp_off; }", "program no-such-tool is missing"),
+        ("needs='sh no-such-tool'; run_check() { fact ntp_off; }", "no-such-tool is not installed"),
         ('run_check() { not_run_because "no bus" "No %s." clock; }', 'No clock. The error was: "no bus"'),
     ],
 )
