@@ -38,4 +38,4 @@ def test_a_reply_cannot_control_the_terminal(server, daemon):
 
 def test_an_error_reply_fails_the_command(server, daemon):
     daemon.reply = b'{"error": {"code": "unknown_domain"}}\n'
-    assert "no member has added luz.example" in server.refuses("why", "luz.example")
+    assert "no member has added the domain luz.example" in server.refuses("why", "luz.example")

@@ -40,7 +40,7 @@ def test_the_pool_cannot_be_claimed(server):
 
 
 def test_a_route_needs_a_friend(server):
-    assert "no friend rosa" in server.refuses("route", "add", "rosa.example", "rosa")
+    assert "no friend named rosa" in server.refuses("route", "add", "rosa.example", "rosa")
 
 
 def test_routes_and_own_domains_never_replace_each_other(server, key_line_of):

@@ -52,4 +52,4 @@ def test_a_doctor_that_cannot_run_is_unknown(server):
 def test_output_that_cannot_be_written_is_a_failure(blank):
     with open("/dev/full", "wb") as full:
         done = subprocess.run([blank.meshctl, "codes"], stdout=full, stderr=subprocess.PIPE, env={})
-    assert (done.returncode, done.stderr) == (1, b"meshctl: the output could not be written\n")
+    assert (done.returncode, done.stderr) == (1, b"meshctl: cannot write to standard output\n")

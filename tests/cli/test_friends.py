@@ -181,7 +181,7 @@ def test_what_depends_on_a_friend_is_said(server, daemon, key_line_of, verb):
     output = " ".join(server.ok("friend", verb, "ana").split())
     assert "mx.luz.example. A 203.0.113.11 mx.luz.example. AAAA 2001:db8::11" in output
     assert "your only relay" in output and "your only link to the publishers" in output
-    assert "queued for you at ana: 7" in output and "bounces" not in output
+    assert "ana has 7 messages queued for you" in output and "bounces" not in output
 
     server.ok("friend", "add", "--allow", line)
     daemon.answer_to("parting", {"records": [{**records[0], "is_needed": True}]})

@@ -167,7 +167,7 @@ def test_one_of_several_nets_must_be_chosen(server):
 
 def test_a_damaged_or_missing_key_is_reported(server):
     (server.etc / "key").write_text("0123\n")
-    assert "is not a key" in server.fails("key")
+    assert "is not a valid key" in server.fails("key")
     (server.etc / "key").unlink()
     assert "key is missing" in server.fails("key")
 

@@ -22,7 +22,7 @@ def test_drain_is_switched_on_and_off(server):
 
 def test_leave_stops_relaying_and_lists_the_remaining_steps(server):
     server.ok("domain", "add", "luz.example")
-    assert "MX of luz.example" in server.ok("leave")
+    assert "MX for luz.example" in server.ok("leave")
     assert "\nrelay no\n" in server.read("meshd.conf")
     server.ok("leave")
 

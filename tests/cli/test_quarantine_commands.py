@@ -36,11 +36,11 @@ def test_before_the_ingress_has_run_there_is_no_quarantine(server):
 def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quarantine):
     screen = re.sub(r"h \d+min ago", "h ago", server.ok("quarantine", "list", lang="C.UTF-8"))
     assert screen.splitlines()[:-2] == [
-        f"{WHOLE['id']}  2h ago, from 203.0.113.4 through ana",
+        f"{WHOLE['id']}  2h ago, from 203.0.113.4 via ana",
         "  <nico@outside.example> -> <marta@luz.example>",
         "  Subject: año",
         "  554 5.7.1 Spam",
-        f"{EVICTED['id']}  1h ago, from ? through ana",
+        f"{EVICTED['id']}  1h ago, from ? via ana",
         "  <nico@outside.example> -> <marta@luz.example>",
         "  250 Ok",
         "  Only the envelope was kept because the quarantine was full.",

@@ -33,7 +33,7 @@ def refused(home, server):
 
 def test_list_and_show(quarantine, refused):
     listing = quarantine("list").stdout
-    assert f"from {rig.CLIENT} through ana\n  <x@out.test> -> <luz@luz.test>\n" in listing
+    assert f"from {rig.CLIENT} via ana\n  <x@out.test> -> <luz@luz.test>\n" in listing
     assert "  Subject: wanted\n  554 5.7.1 Listed?" in listing
     assert [entry["id"] for entry in schema.check("quarantine list", quarantine("--json").stdout)] == [
         refused
