@@ -82,7 +82,7 @@ static void write_finding(FILE *out, const json_t *status, const json_t *finding
 	if (!json_is_object(finding))
 		return;
 	if ((*count)++ == 0)
-		html(out, "<section id='findings'><h2>%s</h2>\n", _("What needs your attention"));
+		html(out, "<section id='findings'><h2>%s</h2>\n", _("Needs attention"));
 	text = finding_text_new(status, finding);
 	html(out, "<div class='finding %s'><p>%s %s</p>",
 	        field_flag(finding, "needs_action") ? TONE_BAD : TONE_UNSURE, text.text, text.quote);
@@ -125,11 +125,11 @@ static void write_queue_entry(FILE *out, const json_t *entry)
 
 	html(out, "<li><b>");
 	if (relay != NULL)
-		html_text(out, _("%s, at %s"), field_text(entry, "domain"), member_label(relay).text);
+		html_text(out, _("%s, queued at %s"), field_text(entry, "domain"), member_label(relay).text);
 	else
-		html_text(out, _("%s, here"), field_text(entry, "domain"));
+		html_text(out, _("%s, queued here"), field_text(entry, "domain"));
 	html(out, "</b><br>");
-	html_text(out, ngettext("%lld message, %s old", "%lld messages, the oldest %s", (unsigned long)count),
+	html_text(out, ngettext("%lld message, %s old", "%lld messages, up to %s old", (unsigned long)count),
 	        count, age_text(field_integer(entry, "oldest_age_s")).text);
 	if (field_flag(entry, "on_hold"))
 		html(out, ", %s", _("on hold"));
@@ -150,9 +150,10 @@ static void write_queues(FILE *out, const json_t *queue)
 		write_queue_entry(out, json_array_get(queue, i));
 	html(out, "</ul>");
 	if (count == 0)
-		html(out, "<small>%s</small>", _("Nothing waits here, and no relay reports mail for you."));
+		html(out, "<small>%s</small>",
+		        _("The local queue is empty, and no relay reports queued mail for you."));
 	if (count > QUEUES_SHOWN)
-		html(out, "<small>%s</small>", _("To see all, type: meshctl queue"));
+		html(out, "<small>%s</small>", _("For the full list, run: meshctl queue"));
 	html(out, "</section>\n");
 }
 
@@ -164,12 +165,12 @@ static void write_quarantine(FILE *out, const json_t *status)
 	open_figure(out, "quarantine", _("In quarantine"), (double)count);
 	html(out, "<small>");
 	if (count > 0) {
-		html_text(out, _("%.1f MiB. The newest is %s old."),
+		html_text(out, _("%.1f MiB; the newest is %s old."),
 		        (double)field_integer(status, "quarantine_bytes") / MIB,
 		        age_text(field_integer(status, "quarantine_newest_age_s")).text);
-		html(out, " %s", _("To see the list, type as root: meshctl quarantine list"));
+		html(out, " %s", _("To list them, run as root: meshctl quarantine list"));
 	} else {
-		html(out, "%s", _("Relayed mail that your server refuses is kept here."));
+		html(out, "%s", _("Relayed mail that your server rejects is stored here."));
 	}
 	html(out, "</small></section>\n");
 }
@@ -200,12 +201,13 @@ void page_write(FILE *out, const json_t *answers)
 
 void page_write_unavailable(FILE *out, const char *reason)
 {
-	const char *headline = _("MESHD DOES NOT ANSWER");
+	const char *headline = _("meshd is not responding");
 
 	write_head(out, headline, "correomesh");
 	html(out, "<header><h1 class='%s'>%s</h1></header>\n", TONE_UNSURE, headline);
 	html(out, "<section><p>%s</p>",
-	        _("Mail goes on without meshd, but nobody checks its way or updates the tables."));
+	        _("Mail keeps flowing without meshd, but delivery is not monitored and routes are not "
+	          "updated."));
 	html_quotation(out, reason);
 	html(out, "<pre>%s\n  meshctl service restart meshd\n  meshctl doctor</pre></section>\n",
 	        _("To fix this, run:"));

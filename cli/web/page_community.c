@@ -59,9 +59,9 @@ static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 	write_connection(out, friend);
 	html(out, "<td data-label='%s'>%s</td>", _("Relays for you"),
 	        has_member(json_object_get(status, "relay_paths"), friend) ? _("yes") : _("no"));
-	html(out, "<td data-label='%s'>%s</td>", _("You relay for it"),
+	html(out, "<td data-label='%s'>%s</td>", _("You relay for them"),
 	        has_member(json_object_get(status, "serves"), friend) ? _("yes") : _("no"));
-	html(out, "<td class='number' data-label='%s'>", _("Your mail waiting there"));
+	html(out, "<td class='number' data-label='%s'>", _("Queued for you"));
 	if (waiting > 0 || field_flag(friend, "connected"))
 		html(out, "%.0f", waiting);
 	else
@@ -78,7 +78,7 @@ static void write_trusted(FILE *out, const json_t *status)
 	if (json_array_size(json_object_get(status, "relay_paths")) == 0 || json_array_size(publishers) == 0)
 		return;
 	html(out, "<div class='note' id='trusted'>%s<ul><li>",
-	        _("You have to trust these. Each could take or stop all your mail:"));
+	        _("You must trust the following, who could each intercept or block all your mail:"));
 	html_text(out, _("  the registrars of your domains and of %s\n"), field_text(status, "pool"));
 	html(out, "</li><li>%s", _("  the publishers: "));
 	for (size_t i = 0; i < json_array_size(publishers); i++)
@@ -95,7 +95,7 @@ void page_write_friends(FILE *out, const json_t *answers)
 	const json_t *members = json_object_get(answers, "members");
 	unsigned count = 0;
 
-	html(out, "<section id='friends'><h2>%s</h2>\n<div class='wide'><table>\n", _("Your friends"));
+	html(out, "<section id='friends'><h2>%s</h2>\n<div class='wide'><table>\n", _("Friends"));
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
@@ -105,13 +105,13 @@ void page_write_friends(FILE *out, const json_t *answers)
 			html(out,
 			        "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th><th "
 			        "class='number'>%s</th></tr>\n",
-			        _("Friend"), _("Connection"), _("Relays for you"), _("You relay for it"),
-			        _("Your mail waiting there"));
+			        _("Friend"), _("Connection"), _("Relays for you"), _("You relay for them"),
+			        _("Queued for you"));
 		write_friend(out, answers, member);
 	}
 	html(out, "</table></div>\n");
 	if (count == 0)
-		html(out, "<small>%s</small>", _("None yet. To add one, type: meshctl friend add"));
+		html(out, "<small>%s</small>", _("No friends yet. To add one, run: meshctl friend add"));
 	write_trusted(out, json_object_get(answers, "status"));
 	html(out, "</section>\n");
 }
@@ -154,17 +154,18 @@ static void write_records(FILE *out, const json_t *status, const json_t *domain)
 
 	html(out, "<div class='records'><b>%s</b><span class='state %s'>", name, tone);
 	if (strcmp(tone, TONE_GOOD) == 0)
-		html(out, "%s</span>", _("set correctly"));
+		html(out, "%s</span>", _("OK"));
 	else
 		html(out, "%s</span>",
-		        strcmp(tone, TONE_BAD) == 0 ? _("to be changed") : evidence_word("untested"));
+		        strcmp(tone, TONE_BAD) == 0 ? _("needs updating") : evidence_word("untested"));
 	if (field_equals(diagnosis, "stage", "mx") && field_flag(diagnosis, "needs_action")) {
 		struct finding_text text = finding_text_new(status, diagnosis);
 
 		html(out, "<p>%s %s</p><pre>%s</pre>", text.text, text.impact, text.remedy);
 		finding_text_free(&text);
 	} else if (strcmp(tone, TONE_BAD) == 0) {
-		html(out, "<p>%s</p>", _("You change the MX in DNS last. This screen will say how."));
+		html(out, "<p>%s</p>",
+		        _("Changing your MX record is the last step. This page will show you how."));
 	} else if (record != NULL) {
 		html(out, "<pre>");
 		write_addresses(out, status, field_object(domain, "static_mx"));
@@ -179,7 +180,7 @@ static void write_listings(FILE *out, const json_t *status)
 	const json_t *entries = json_object_get(status, "listings");
 
 	html(out, "<div class='note' id='listings'>");
-	html_text(out, _("You publish %s, the zone of your community.\n"), field_text(status, "pool"));
+	html_text(out, _("You publish the pool %s.\n"), field_text(status, "pool"));
 	for (size_t i = 0; i < json_array_size(entries); i++) {
 		const json_t *entry = json_array_get(entries, i), *member = field_object(entry, "member");
 		const json_t *previous =
@@ -187,7 +188,7 @@ static void write_listings(FILE *out, const json_t *status)
 
 		if (!json_equal(member, previous)) {
 			html(out, "<p>");
-			html_text(out, _("In your copy of the zone, under the name of %s:\n"),
+			html_text(out, _("Relays for %s in your copy of the zone:\n"),
 			        member_label(member).text);
 			html(out, "</p>");
 		}
@@ -204,7 +205,7 @@ void page_write_dns(FILE *out, const json_t *status)
 
 	if (json_array_size(domains) == 0 && !is_publishing)
 		return;
-	html(out, "<section id='dns'><h2>%s</h2>\n", _("Your DNS records"));
+	html(out, "<section id='dns'><h2>%s</h2>\n", _("DNS records"));
 	for (size_t i = 0; i < json_array_size(domains); i++)
 		write_records(out, status, json_array_get(domains, i));
 	if (is_publishing)

@@ -28,40 +28,39 @@ static const struct wording {
 } wordings[] = {
         {"started", TONE_PLAIN, N_("meshd started."), false},
         {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
-        {"configuration_reloaded", TONE_PLAIN, N_("The configuration changed."), false},
-        {"configuration_rejected", TONE_BAD, N_("The configuration has an error. The last good one stays."),
+        {"configuration_reloaded", TONE_PLAIN, N_("Configuration reloaded."), false},
+        {"configuration_rejected", TONE_BAD, N_("Invalid configuration; still using the previous one."),
                 false},
         {"vpn_address_missing", TONE_BAD, N_("The VPN went down."), false},
-        {"vpn_address_back", TONE_GOOD, N_("The VPN is back."), false},
+        {"vpn_address_back", TONE_GOOD, N_("The VPN is back up."), false},
         {"new_public_address", TONE_PLAIN, N_("Your public address is now {address}."), false},
 
         {"peer_up", TONE_GOOD, N_("Connected to {member}."), false},
-        {"peer_down", TONE_UNSURE, N_("The connection to {member} ended."), false},
+        {"peer_down", TONE_UNSURE, N_("Disconnected from {member}."), false},
 
-        {"health_ok", TONE_GOOD, N_("Mail for {domain} arrives."), false},
-        {"health_failed", TONE_UNSURE, N_("A check of {domain} found a problem:"), true},
+        {"health_ok", TONE_GOOD, N_("Mail for {domain} is arriving."), false},
+        {"health_failed", TONE_UNSURE, N_("Problem with {domain}:"), true},
         {"warning_raised", TONE_UNSURE, N_("Warning:"), true},
-        {"warning_cleared", TONE_GOOD, N_("This is over:"), true},
-        {"mx_changed", TONE_PLAIN, N_("The MX of {domain} changed."), false},
-        {"canaries_arrive_through_relay", TONE_GOOD, N_("Test messages arrive through {member}."), false},
-        {"canaries_fail_at_relay", TONE_BAD, N_("Test messages through {member} fail."), false},
-        {"alert_raised", TONE_UNSURE, N_("You were sent an alert."), false},
-        {"alert_cleared", TONE_GOOD, N_("You were told that the problem is over."), false},
+        {"warning_cleared", TONE_GOOD, N_("Resolved:"), true},
+        {"mx_changed", TONE_PLAIN, N_("The MX record for {domain} changed."), false},
+        {"canaries_arrive_through_relay", TONE_GOOD, N_("Test messages via {member} are arriving."), false},
+        {"canaries_fail_at_relay", TONE_BAD, N_("Test messages via {member} are failing."), false},
+        {"alert_raised", TONE_UNSURE, N_("Alert raised."), false},
+        {"alert_cleared", TONE_GOOD, N_("Alert cleared."), false},
         {"alert_not_sent", TONE_BAD, N_("An alert could not be sent."), false},
 
-        {"mta_up", TONE_GOOD, N_("Your relay works."), false},
+        {"mta_up", TONE_GOOD, N_("Your relay is up."), false},
         {"mta_down", TONE_BAD, N_("Your relay is down."), false},
-        {"queue_not_listed", TONE_BAD, N_("The queue of your relay can't be listed."), false},
-        {"route_added", TONE_PLAIN, N_("You now relay for {domain}."), false},
+        {"queue_not_listed", TONE_BAD, N_("Cannot read your relay's queue."), false},
+        {"route_added", TONE_PLAIN, N_("Started relaying for {domain}."), false},
         {"route_held", TONE_UNSURE, N_("Mail for {domain} is on hold here."), false},
-        {"route_resumed", TONE_GOOD, N_("You relay for {domain} again."), false},
-        {"route_expired", TONE_PLAIN, N_("You no longer relay for {domain}."), false},
-        {"home_down", TONE_UNSURE, N_("The server of {member} is away. You keep its mail."), false},
-        {"home_up", TONE_GOOD, N_("The server of {member} takes mail."), false},
-        {"queue_flushed", TONE_GOOD, N_("The mail that you kept for {member} is on its way."), false},
-        {"queue_quota_used_up", TONE_BAD, N_("The queue quota of {member} is used up."), false},
-        {"absence_notice_mailed", TONE_PLAIN, N_("{member} was told by mail that its server is away."),
-                false},
+        {"route_resumed", TONE_GOOD, N_("Resumed relaying for {domain}."), false},
+        {"route_expired", TONE_PLAIN, N_("Stopped relaying for {domain}."), false},
+        {"home_down", TONE_UNSURE, N_("{member}'s mail server is down; queuing its mail."), false},
+        {"home_up", TONE_GOOD, N_("{member}'s mail server is up."), false},
+        {"queue_flushed", TONE_GOOD, N_("Delivering queued mail to {member}."), false},
+        {"queue_quota_used_up", TONE_BAD, N_("{member} reached the queue quota."), false},
+        {"absence_notice_mailed", TONE_PLAIN, N_("Sent an outage notice to {member}."), false},
 };
 
 /* Returns NULL if the event has no sentence, or is about a member for whom the operator has no name. */
@@ -171,5 +170,5 @@ void page_write_events(FILE *out, const json_t *log, const json_t *status)
 		html(out, "</li>\n");
 		shown++;
 	}
-	html(out, "</ol><small>%s</small></section>\n", _("To see all, type: meshctl log"));
+	html(out, "</ol><small>%s</small></section>\n", _("For the full log, run: meshctl log"));
 }

@@ -147,7 +147,7 @@ static void write_relay_box(FILE *out, const struct week *week, const struct rel
 		html(out, ", %s", _("not in DNS"));
 	html(out, "</span>");
 	if (week->total > 0)
-		html(out, "<span class='share'>%.0f&nbsp;%%</span>", 100 * relay->share);
+		html(out, "<span class='share'>%.0f%%</span>", 100 * relay->share);
 	html(out, "</li>\n");
 }
 
@@ -193,8 +193,8 @@ static void write_domain(FILE *out, const json_t *domain)
 	        {"relays", N_("Relays")},
 	        {"dns", N_("Name servers")},
 	        {"mx", N_("MX record")},
-	        {"reachability", N_("Senders to relays")},
-	        {"home", N_("Relays to you")},
+	        {"reachability", N_("Relays reachable")},
+	        {"home", N_("Delivery")},
 	        {NULL, NULL},
 	};
 	const json_t *stages = json_object_get(domain, "stages");
@@ -215,11 +215,11 @@ void page_write_mail_path(FILE *out, const json_t *status)
 	const json_t *domains = json_object_get(status, "domains");
 	struct week week = read_week(status);
 
-	html(out, "<section id='path'><h2>%s</h2>\n", _("The way of your mail"));
+	html(out, "<section id='path'><h2>%s</h2>\n", _("Inbound mail"));
 	if (week.relay_count > 0)
 		write_picture(out, status, &week);
 	else
-		html(out, "<p>%s</p>\n", _("No friend relays for you yet."));
+		html(out, "<p>%s</p>\n", _("You have no relays yet."));
 	for (size_t i = 0; i < json_array_size(domains); i++)
 		write_domain(out, json_array_get(domains, i));
 	html(out, "</section>\n");
@@ -287,8 +287,8 @@ void page_write_relay_week(FILE *out, const json_t *status)
 
 	if (week.relay_count == 0)
 		return;
-	html(out, "<section id='week'><h2>%s</h2>\n<div class='wide'><table>\n", _("The past week"));
-	html(out, "<tr><th>%s</th><th>%s</th>", _("Relay"), _("Last canary"));
+	html(out, "<section id='week'><h2>%s</h2>\n<div class='wide'><table>\n", _("Last 7 days"));
+	html(out, "<tr><th>%s</th><th>%s</th>", _("Relay"), _("Last test"));
 	html(out, "<th class='number'>%s</th><th class='number'>%s</th><th class='week'>",
 	        _("Queue lifetime"), _("Messages"));
 	write_day_names(out, &week);
@@ -296,6 +296,6 @@ void page_write_relay_week(FILE *out, const json_t *status)
 	for (unsigned i = 0; i < week.relay_count; i++)
 		write_relay_week(out, &week, &week.relays[i]);
 	html(out, "</table></div>\n<small>%s</small></section>\n",
-	        _("Bars: real messages on each day (UTC). Green marks: hours in which a canary, a test "
-	          "message, arrived through this relay."));
+	        _("Bars show real messages per day (UTC). Green ticks mark the hours in which a test message "
+	          "arrived."));
 }

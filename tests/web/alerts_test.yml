@@ -16,8 +16,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, job: meshd, severity: warning}
       exp_annotations:
-        summary: 'The metrics of luz cannot be read'
-        description: 'Run there: systemctl status "meshd-web@*"'
+        summary: 'Cannot scrape meshd metrics from luz'
+        description: 'On that host, run: systemctl status "meshd-web@*"'
 
 - interval: 1m
   input_series:
@@ -30,8 +30,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, severity: warning}
       exp_annotations:
-        summary: 'meshd on luz does not answer'
-        description: 'Mail goes on with the last lookup tables. Run there: meshctl doctor'
+        summary: 'meshd on luz is not responding'
+        description: 'Mail keeps flowing on the last known routes. On that host, run: meshctl doctor'
 
 - interval: 1m
   input_series:
@@ -46,8 +46,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, domain: luz.example, state: broken, severity: critical}
       exp_annotations:
-        summary: 'The mail path of luz.example is broken'
-        description: 'Run on luz: meshctl why luz.example'
+        summary: 'Mail delivery to luz.example is failing'
+        description: 'On luz, run: meshctl why luz.example'
 
 - interval: 1m
   input_series:
@@ -60,8 +60,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, domain: luz.example, state: untested, severity: warning}
       exp_annotations:
-        summary: 'Nothing proves that mail for luz.example arrives'
-        description: 'Run on luz: meshctl check luz.example'
+        summary: 'Mail delivery to luz.example has not been verified'
+        description: 'On luz, run: meshctl check luz.example'
 
 - interval: 1m
   input_series:
@@ -76,8 +76,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, relay: ana, state: broken, severity: warning}
       exp_annotations:
-        summary: 'No mail arrives through the relay ana'
-        description: 'Run on luz: meshctl status'
+        summary: 'Mail is not arriving via relay ana'
+        description: 'On luz, run: meshctl status'
 
 - interval: 1m
   input_series:
@@ -96,8 +96,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, severity: critical}
       exp_annotations:
-        summary: 'luz has no session with any friend'
-        description: 'Is the VPN up? Run there: meshctl doctor'
+        summary: 'luz is not connected to any friend'
+        description: 'The VPN may be down. On that host, run: meshctl doctor'
 
 - interval: 1m
   input_series:
@@ -134,8 +134,8 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, domain: paz.example, severity: critical}
       exp_annotations:
-        summary: 'Mail for paz.example bounces within three days'
-        description: 'To keep it, run at the relay: meshctl config set queue_lifetime 100'
+        summary: 'Mail for paz.example will bounce within three days'
+        description: 'To keep it queued, run on the relay: meshctl config set queue_lifetime 100'
 
 - interval: 1m
   input_series:
@@ -151,7 +151,7 @@ tests:
     - exp_labels: {instance: luz, code: ds_not_validated, needs_action: "true", severity: warning}
       exp_annotations:
         summary: 'luz reports ds_not_validated'
-        description: 'To see what to do, run there: meshctl status'
+        description: 'For the fix, run on that host: meshctl status'
 
 - interval: 1m
   input_series:
@@ -164,5 +164,5 @@ tests:
     exp_alerts:
     - exp_labels: {instance: luz, pool: mx.libre.example, severity: critical}
       exp_annotations:
-        summary: 'The DNSSEC signatures of mx.libre.example expire within a week'
-        description: 'Run on luz: meshctl dnssec'
+        summary: 'The DNSSEC signatures for mx.libre.example expire within a week'
+        description: 'On luz, run: meshctl dnssec'

@@ -30,14 +30,14 @@ def test_the_page(site):
     for relay in site.status["relay_paths"]:
         relay["days"] = relay["days"][::3]
     pages = [markup(site)]
-    screens = [("a home with faults", pages[0])]
+    screens = [("a home with problems", pages[0])]
     site.status.update(warnings=[], quarantine_messages=0, kept={}, only_link={"name": "ana"})
     site.status["listings"] *= 2
     site.status["domains"][1]["diagnosis"] = None
     site.status["domains"][0]["stages"][0]["state"] = "broken"
     site.answers["queue"] = [{"domain": f"{name}.example", "count": 1} for name in "abcdefghi"]
     site.answers["log"] = [{"event": "warning_raised", "cause": name} for name in "abcdefghijk"]
-    add("what changes with many queues and events")
+    add("many queues and events")
     site.answers = {**dict.fromkeys(site.answers, []), "status": {"name": "luz", "state": "unconfigured"}}
     pages.append(markup(site))
     screens.append(("a new server", pages[-1]))

@@ -39,9 +39,9 @@ def test_it_is_one_file_without_a_script(site, browser):
 def test_each_relay_has_its_state_its_share_and_a_band_that_wide(site, browser):
     browser.open(site.url)
     assert browser.each("#path .path li", "e.innerText.split(/\\s+/).join(' ')") == [
-        "ana verified 60 %",
-        "rosa verified 30 %",
-        "paz broken, not in DNS 10 %",
+        "ana OK 60%",
+        "rosa OK 30%",
+        "paz failing, not in DNS 10%",
     ]
     # How many points of the left edge lie inside each band; a relay out of DNS has only a dashed line.
     covered = "[...Array(300).keys()].filter(y => e.isPointInFill(new DOMPoint(0.1, y))).length"
@@ -60,7 +60,7 @@ def test_findings_queues_and_quarantine_are_there(site, browser):
     browser.open(site.url)
     assert ":\n  meshctl " in browser.each("#findings pre")[0]
     assert browser.each(".figure") == ["5", "2"]
-    assert "paz.example, here" in browser.each("#queues li")[0]
+    assert "paz.example, queued here" in browser.each("#queues li")[0]
 
 
 def test_it_says_what_waits_and_what_was_kept(site, browser):
@@ -76,7 +76,7 @@ def test_each_friend_has_a_row(site, browser):
     browser.open(site.url)
     assert browser.each("#friends tr", "[...e.cells].map(cell => cell.innerText)")[1:] == [
         ["ana", "connected", "yes", "no", "0"],
-        ["paz", "not connected, seen 1 h 30 ago", "yes", "yes", "2"],
+        ["paz", "not connected, seen 1h 30min ago", "yes", "yes", "2"],
         ["rosa", "connected", "yes", "yes", "0"],
     ]
     assert "the publishers: luz, rosa" in browser.each("#trusted li")
@@ -86,7 +86,7 @@ def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browse
     site.status["relay_paths"][0]["standing"] = "no_session"
     next(each for each in site.answers["members"] if each["name"] == "ana")["connected"] = False
     browser.open(site.url)
-    assert browser.each("#path .path li .state")[0] == "broken"
+    assert browser.each("#path .path li .state")[0] == "failing"
     assert browser.each("#friends td.number")[0] == "unknown"
 
 
@@ -108,9 +108,9 @@ def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
 def test_events_are_in_words_and_no_error_is_left_out(site, browser):
     browser.open(site.url)
     assert browser.each("#events p") == [
-        "The server of paz is away. You keep its mail.\nConnection refused",
+        "paz's mail server is down; queuing its mail.\nConnection refused",
         "Connected to rosa.",
-        "You now relay for paz.example.",
+        "Started relaying for paz.example.",
         "zone not written",
     ]
 
@@ -174,7 +174,7 @@ def test_it_fits_the_window(site, browser, width, language, scheme):
     browser.open(site.url, width, language, scheme)
     if directory := os.environ.get("SCREENSHOTS"):
         browser.screenshot(f"{directory}/page-{width}.png")
-    assert browser.each("#week h2") == [{"en": "The past week", "es": "La última semana"}[language]]
+    assert browser.each("#week h2") == [{"en": "Last 7 days", "es": "Últimos 7 días"}[language]]
     site.answers = with_texts(site.answers, "w" * 100)
     browser.open(site.url, width, language, scheme)
     assert browser.evaluate("document.documentElement.scrollWidth") <= width

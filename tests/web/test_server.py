@@ -116,7 +116,7 @@ def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(site, answer):
     site.answers = dict.fromkeys(site.answers, answer)
     page, metrics = map(site.request, PATHS)
     assert page.status == metrics.status == 200
-    assert "good'" not in page.text and "verified" not in metrics.text.replace("not verified", "")
+    assert "good'" not in page.text and "verified" not in metrics.text
 
 
 def test_a_port_that_is_taken_or_invalid_is_an_error(site):
