@@ -20,7 +20,7 @@ static void write_escaped(FILE *out, const char *text)
 	}
 }
 
-/* If `*markup` begins with `conversion`, moves it past that and returns true. */
+/* If `*markup` starts with `conversion`, skips it and returns true. */
 static bool take(const char **markup, const char *conversion)
 {
 	size_t length = strlen(conversion);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Writing HTML. Markup is only ever a literal format; every string argument is escaped. So neither another
- * party's text nor a translation can become markup, and no caller has to track which strings are trusted.
+ * HTML output. Markup comes only from literal format strings, and every string argument is escaped. Remote
+ * text and translations therefore cannot inject markup, and callers need not track which strings are trusted.
  */
 #pragma once
 
@@ -16,5 +16,5 @@ void html(FILE *out, const char *markup, ...) __attribute__((format(printf, 2, 3
 /* Like fprintf(), but escapes the whole result. For translated formats. */
 void html_text(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Writes what another party said, set off from our own words; nothing for "". */
+/* Writes text from another program as a quotation. Does nothing if `text` is empty. */
 void html_quotation(FILE *out, const char *text);

@@ -26,7 +26,7 @@ enum {
 struct site {
 	const struct http_resource *resources;
 	void *context;
-	int sockets[CONNECTIONS_MAX]; /* of the open connections, oldest first */
+	int sockets[CONNECTIONS_MAX]; /* open connections, oldest first */
 	unsigned socket_count;
 };
 
@@ -55,7 +55,7 @@ int http_listen(uint16_t *port)
 	return -1;
 }
 
-/* Tests whether a Host header is a name of loopback, with or without a port. */
+/* Tests whether a Host header is a loopback name, with an optional port. */
 static bool is_loopback_host(const char *host)
 {
 	static const char *const names[] = {"localhost", "127.0.0.1", "[::1]"};
@@ -124,7 +124,7 @@ static enum MHD_Result send_resource(
 	        resource->content_type, body);
 }
 
-/* Answers as soon as the header is complete, so that no request body is ever read. */
+/* Responds as soon as the headers are complete, so a request body is never read. */
 static enum MHD_Result on_request(void *argument, struct MHD_Connection *connection, const char *path,
         const char *method, const char *version, const char *upload,
         size_t *upload_size, /* NOLINT(readability-non-const-parameter): the library's signature */
@@ -156,7 +156,7 @@ static void forget_socket(struct site *site, int fd)
 	site->socket_count = remaining;
 }
 
-/* Ends the oldest connection when there are too many, so that slow clients cannot lock out monitoring. */
+/* Drops the oldest connection at the limit, so that slow clients cannot lock out monitoring. */
 static void on_connection(void *argument, struct MHD_Connection *connection, void **state,
         enum MHD_ConnectionNotificationCode event)
 {

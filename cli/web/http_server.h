@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A read-only HTTP server at 127.0.0.1, on libmicrohttpd. It has one thread, and answers one request at a
- * time. It has neither TLS nor passwords: for other machines, use an SSH tunnel or a reverse proxy.
+ * A single-threaded, read-only HTTP server on 127.0.0.1, built on libmicrohttpd. It has no TLS or
+ * authentication; use an SSH tunnel or a reverse proxy for remote access.
  *
- * Any web site that the operator visits can have the browser connect to loopback, and can read the answer
- * by pointing a name of its own there (DNS rebinding). The browser then sends that name as Host. So a request
- * whose Host is not a name of loopback gets 421. The port is not compared, since a tunnel may change it.
+ * To defeat DNS rebinding by a web site that the operator visits, requests get a 421 unless the Host header
+ * is a loopback name. The port is ignored, since a tunnel may change it.
  */
 #pragma once
 
@@ -13,21 +12,21 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* What a GET or HEAD of one path returns. */
+/* The handler for GET and HEAD requests to one path. */
 struct http_resource {
 	const char *path;
 	const char *content_type;
 
 	/*
-	 * Writes the body. `accept_language` is the request's header of that name, or "". Returns false for
-	 * status 503; the body is sent all the same.
+	 * Writes the response body. `accept_language` is the Accept-Language header, or "". Returns false to
+	 * send the body with status 503.
 	 */
 	bool (*write)(void *context, FILE *body, const char *accept_language);
 };
 
 /*
- * Returns a socket that listens at 127.0.0.1, or -1 with errno set. If `*port` is 0, picks a free port and
- * stores it in `*port`.
+ * Returns a socket listening on 127.0.0.1, or -1 with errno set. If `*port` is 0, picks a free port and
+ * stores it there.
  */
 int http_listen(uint16_t *port);
 

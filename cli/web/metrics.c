@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A metric is one field of meshd's answers, and one entry of the table below. Diagnoses and warnings need no
- * entry: their code is a label. A field that is absent gives no sample, so that "unknown" never reads as 0.
+ * The table below maps fields of meshd's responses to metrics. New findings need no entry, because their code
+ * is a label. A missing field produces no sample, so "unknown" is never reported as 0.
  */
 #include "cli/web/metrics.h"
 
@@ -15,9 +15,9 @@
 /* The kinds of object that a metric can describe. The metric has one time series for each such object. */
 enum subject {
 	SERVER,
-	DOMAIN,    /* one of our own domains */
-	STAGE,     /* a stage of the mail path of an own domain */
-	DIAGNOSIS, /* why mail for an own domain is not verified to arrive */
+	DOMAIN,    /* a local domain */
+	STAGE,     /* a stage in a local domain's mail path */
+	DIAGNOSIS, /* a local domain's current problem */
 	WARNING,
 	RELAY,  /* one of our relays */
 	EXIT,   /* one of our exits */
@@ -37,8 +37,8 @@ static const struct metric {
 	const char *field; /* a number, a flag, a list (its length) or a state; "a.b" is inside an object */
 
 	/*
-	 * If the field is a state: the states that get a sample of 0 while they are not the current one,
-	 * which gets 1. NULL for other fields.
+	 * For a state field: the states to report as 0 when not current. The current state is always reported
+	 * as 1. NULL for other fields.
 	 */
 	const char *const *states;
 	const char *help;
@@ -167,8 +167,8 @@ static void write_label(FILE *out, const char *name, const char *value)
 }
 
 /*
- * Adds `object` to `series`, keyed by its formatted labels. `labels` has name, value, name, value, ..., NULL.
- * A label with an empty value is left out.
+ * Adds `object` to `series`, keyed by its formatted labels. `labels` is a NULL-terminated list of alternating
+ * names and values. Empty labels are omitted.
  */
 static void add_series(json_t *series, json_t *object, const char *const *labels)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd's state in Prometheus' text exposition format, version 0.0.4. Never translated.
- * doc/how-to/monitoring.md lists the metrics; doc/alerts.yml and doc/grafana.json use them.
+ * Exports meshd's state in the Prometheus text format, version 0.0.4. Never translated.
+ * doc/reference/metrics.md lists the metrics; doc/alerts.yml and doc/grafana.json use them.
  */
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 /*
- * Writes all metrics, each with the label `net`. `answers` has meshd's results under "status", "queue" and
- * "routes"; they are untrusted. If it is NULL, writes only that meshd is down.
+ * Writes all metrics, labeled with `net`. `answers` holds meshd's untrusted responses under "status", "queue"
+ * and "routes". If it is NULL, writes only meshd_up, as 0.
  */
 void metrics_write(FILE *out, const char *net, const json_t *answers);

@@ -32,7 +32,7 @@ const char *page_language(void)
 	return _("en");
 }
 
-/* --- The frame --- */
+/* --- Header and footer --- */
 
 static void write_head(FILE *out, const char *headline, const char *server)
 {

@@ -49,7 +49,7 @@ static void write_connection(FILE *out, const json_t *friend)
 	html(out, "</td>");
 }
 
-/* On a narrow screen the table has no head, and each cell shows its `data-label` instead. */
+/* Narrow screens hide the header row and show each cell's `data-label` instead. */
 static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 {
 	const json_t *status = json_object_get(answers, "status");
@@ -69,7 +69,7 @@ static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 	html(out, "</td></tr>\n");
 }
 
-/* Names those against whom several relays are no protection (SPEC 16.1). */
+/* Lists the parties that could intercept all mail, however many relays there are (SPEC 16.1). */
 static void write_trusted(FILE *out, const json_t *status)
 {
 	const json_t *publishers = json_object_get(status, "publishers");
@@ -130,7 +130,7 @@ static const char *mx_state(const json_t *domain)
 	return "";
 }
 
-/* Writes the A records that the static MX `mx` should have. It may be NULL. */
+/* Writes the expected A records for the static MX host `mx`, which may be NULL. */
 static void write_addresses(FILE *out, const json_t *status, const json_t *mx)
 {
 	const json_t *addresses = json_object_get(status, "mx_addresses");
@@ -143,8 +143,8 @@ static void write_addresses(FILE *out, const json_t *status, const json_t *mx)
 }
 
 /*
- * Writes the MX that a domain has, and what to change. A record to set comes only from the diagnosis, since
- * meshd withholds that while the change would cost mail or protection.
+ * Writes a domain's current MX record or the required change. Changes are suggested only through the
+ * diagnosis, which meshd withholds while changing the record would lose mail or weaken its protection.
  */
 static void write_records(FILE *out, const json_t *status, const json_t *domain)
 {

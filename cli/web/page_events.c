@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The page tells the story, and `meshctl log` has the details. So only events that change something for the
- * operator have a sentence. Any other is left out, unless it is an error: that is shown as the log has it.
+ * Only events that matter to the operator have a translated description. Other errors appear as raw log
+ * lines, and the rest are left to `meshctl log`.
  */
 #include "cli/web/page_events.h"
 
@@ -19,12 +19,12 @@
 
 enum { EVENTS_SHOWN = 10 };
 
-/* A placeholder is a field of the event. */
+/* Each {placeholder} is replaced with the event field of that name. */
 static const struct wording {
 	const char *event;
 	const char *tone;
 	const char *text;
-	bool shows_cause; /* it is the code of a finding */
+	bool shows_cause; /* append the title of the finding in the event's "cause" */
 } wordings[] = {
         {"started", TONE_PLAIN, N_("meshd started."), false},
         {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
@@ -63,7 +63,7 @@ static const struct wording {
         {"absence_notice_mailed", TONE_PLAIN, N_("Sent an outage notice to {member}."), false},
 };
 
-/* Returns NULL if the event has no sentence, or is about a member for whom the operator has no name. */
+/* Returns NULL if the event has no description or refers to an unnamed member. */
 static const struct wording *wording_of(const json_t *event)
 {
 	for (size_t i = 0; i < ARRAY_COUNT(wordings); i++) {
@@ -88,9 +88,8 @@ static bool is_own_domain(const json_t *status, const char *name)
 }
 
 /*
- * Returns a new object with a text for each placeholder of `title`. An event has fewer fields than the
- * finding that it tells of: its "domain" is the finding's host if that has no domain, and only a friend has a
- * name.
+ * Returns a new object with a value for each placeholder in `title`. Events carry fewer fields than findings,
+ * so this fills the gaps: "domain" doubles as the host, and members other than friends have no name.
  */
 static json_t *title_values_new(const char *title, const json_t *event, const json_t *status)
 {
@@ -114,7 +113,7 @@ static json_t *title_values_new(const char *title, const json_t *event, const js
 	return values;
 }
 
-/* Writes the finding's headline, or its first clause; or its code, if this version does not know that. */
+/* Writes the finding's headline or first clause, falling back to its code if it is unknown. */
 static void write_cause(FILE *out, const json_t *event, const json_t *status)
 {
 	struct message_template template = message_template_find(

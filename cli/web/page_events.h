@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The part of the status page that tells what has happened, in the reader's language.
+ * The "Recent events" section of the status page.
  */
 #pragma once
 

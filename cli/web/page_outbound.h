@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The section of the status page that shows outbound mail, in the words of `meshctl status`.
+ * The "Outbound mail" section of the status page. It shares its text with the CLI.
  */
 #pragma once
 
 #include <jansson.h>
 #include <stdio.h>
 
-/* Writes the section; nothing if outbound mail is not set up. `status` is meshd's answer to that command. */
+/* Writes the section if outbound mail is set up. `status` is meshd's status response. */
 void page_write_outbound(FILE *out, const json_t *status);

@@ -18,14 +18,14 @@ enum {
 	DAY_S = 86400,
 };
 
-/* Sizes in the SVG of the bands, which is 100 units wide and is stretched to fit (page.css). */
+/* Dimensions of the flow diagram, an SVG 100 units wide that page.css stretches to fit. */
 enum {
 	RELAY_HEIGHT = 100,
-	ALL_BANDS_WIDTH = 66, /* fits the box of one relay, which may have all the mail */
+	ALL_BANDS_WIDTH = 66, /* must fit one relay's box, in case it carries all the mail */
 	BAND_WIDTH_MIN = 3,
 };
 
-/* Sizes in the SVG of a week, which has one unit of width for each hour. */
+/* Dimensions of the weekly chart, an SVG one unit wide per hour. */
 enum {
 	BAR_HEIGHT = 28,
 	BAR_MARGIN = 2,
@@ -38,7 +38,7 @@ struct relay {
 	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
 	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
 	double total;                      /* messages in the week */
-	double share;                      /* of the week's messages, 0 to 1; all equal if there are none */
+	double share;                      /* fraction of the week's messages; equal shares if none */
 };
 
 struct week {
@@ -47,7 +47,7 @@ struct week {
 	long long now_s;
 	long long first_day; /* days since 1970 */
 	double total;        /* messages through all relays */
-	double busiest_day;  /* the most messages that one relay brought on one day */
+	double busiest_day;  /* highest daily message count of any relay */
 };
 
 static void add_days(struct week *week, struct relay *relay)
@@ -151,7 +151,7 @@ static void write_relay_box(FILE *out, const struct week *week, const struct rel
 	html(out, "</li>\n");
 }
 
-/* Returns the CSS class for our mail server: that of the worst state of the first stage in any domain. */
+/* Returns the CSS class for the mail server's box: the worst "mta" stage state across all domains. */
 static const char *home_tone(const json_t *status)
 {
 	const char *tone = TONE_GOOD;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The parts of the status page that show our relays. `status` is meshd's answer to that command.
+ * The relay sections of the status page. `status` is meshd's status response.
  */
 #pragma once
 
@@ -13,5 +13,5 @@
  */
 void page_write_mail_path(FILE *out, const json_t *status);
 
-/* Writes the section with each relay's messages and canaries over the past week; nothing without relays. */
+/* Writes a chart of each relay's messages and canaries over the past week, if there are any relays. */
 void page_write_relay_week(FILE *out, const json_t *status);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * How the status page shows a state: as a "tone", one of four CSS classes in page.css. A code that this
- * version does not know is never TONE_GOOD.
+ * Maps states to "tones", the four color classes in page.css. An unknown state is never TONE_GOOD.
  */
 #pragma once
 
@@ -15,5 +14,5 @@
 /* Returns the tone of "verified", "untested" or "broken". */
 const char *tone_of_evidence(const char *state);
 
-/* Returns the tone of the headline, for meshd's answer to `status`. */
+/* Returns the headline's tone for a status response. */
 const char *tone_of_server(const json_t *status);

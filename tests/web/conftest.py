@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl serve` in front of saved answers of meshd. tests/e2e has the test with a real one."""
+"""Runs `meshctl serve` against canned meshd responses. tests/e2e covers a real meshd."""
 
 import http.client
 import json
@@ -16,7 +16,7 @@ from tests.support.world import NET
 
 
 class Site:
-    """The server, at .port. The control socket replies with .answers[COMMAND], or not at all without one."""
+    """A web server on .port. The fake control socket replies with .answers[COMMAND], if present."""
 
     def __init__(self, build, prefix):
         self.meshctl = [build.meshctl, "--prefix", prefix, "--net", NET]
@@ -44,7 +44,7 @@ class Site:
 
 @pytest.fixture(scope="module")
 def running_site(build):
-    """It has neither a configuration nor a key."""
+    """Starts the server without a configuration or key."""
 
     class Handler(socketserver.StreamRequestHandler):
         def handle(self):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page's markup and the metrics' samples for answers.json. test_page.py shows the page in a browser.
+"""Golden files for the page markup and metric samples. test_page.py tests the page in a browser.
 
-After an intended change, type this and read the diff: UPDATE_SCREENS=1 pytest tests/web/test_golden.py
+After an intended change, run this and review the diff: UPDATE_SCREENS=1 pytest tests/web/test_golden.py
 """
 
 import re
@@ -13,7 +13,7 @@ HERE = Path(__file__).parent
 
 
 def markup(site):
-    """Returns the page without style, version, and the findings' words, which tests/cli/screens has."""
+    """Returns the page without its CSS, version and finding texts (tests/cli/screens covers those)."""
     page = site.request("/").text
     page = re.sub(r"<p>[^<]+(?=</p><(pre|blockquote|q)\b)", "<p>...", page)
     page = re.sub(r"(<style>|<pre>|<span>correomesh )[^<]+", r"\1...", page)
@@ -22,7 +22,7 @@ def markup(site):
     )
 
 
-def test_the_page(site):
+def test_page_markup(site):
     def add(title):
         pages.append(markup(site))
         screens.append((title, changed_lines(*pages[-2:])))
@@ -48,6 +48,6 @@ def test_the_page(site):
     assert_golden(HERE / "page.txt", screens)
 
 
-def test_the_samples(site):
+def test_metric_samples(site):
     samples = re.sub(r"(?m)^#.*\n", "", site.request("/metrics").text)
     assert_golden(HERE / "metrics.txt", [("answers.json", samples)])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The metrics, the alerting rules and the documents that name them, checked with Prometheus' own tool."""
+"""Checks the metrics, the alerting rules and their documentation, partly with promtool."""
 
 import re
 
@@ -10,10 +10,10 @@ from tests.support.build import SOURCE
 
 RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
 
-# Numbers and flags of `status` that measure nothing, or that Prometheus keeps by itself.
+# Numeric and boolean status fields that are deliberately not exported.
 NOT_METRICS = {"time", "ingress_port", "home_port", "quarantine_days", "is_self", "is_friend", "preference"}
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
-NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_external_vpn"}  # advice for the screen
+NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_external_vpn"}  # only used for advice
 
 
 def metric_names(text):
@@ -32,7 +32,7 @@ def measurements(value):
 
 
 @pytest.mark.slow
-def test_promtool_accepts_the_metrics_whatever_meshd_says(site):
+def test_metrics_stay_valid_with_hostile_input(site):
     site.status["relay_paths"][0]["name"] = 'a"} 1\nevil{x="\\'
     site.status["warnings"] *= 2
     text = site.request("/metrics").text
@@ -41,7 +41,7 @@ def test_promtool_accepts_the_metrics_whatever_meshd_says(site):
     assert len(series) == len(set(series)) and all(line.startswith("meshd_") for line in series)
 
 
-def test_the_command_prints_what_the_server_sends(site):
+def test_metrics_command_matches_endpoint(site):
     assert sandbox.run(*site.meshctl, "metrics").stdout == site.request("/metrics").text
 
 
@@ -57,7 +57,7 @@ def test_every_metric_has_a_sample(site):
 
 
 def numeric_fields(shape):
-    """Yields the name of each number and flag that a part of the JSON Schema has, outside of findings."""
+    """Yields the names of a JSON Schema's numeric and boolean fields, excluding findings."""
     for name, child in shape.get("items", shape).get("properties", {}).items():
         reference = child.get("items", child).get("$ref", "#/$defs/finding").rpartition("/")[2]
         if reference != "finding":
@@ -66,13 +66,13 @@ def numeric_fields(shape):
             yield from [name] if child.get("type") in ("integer", "boolean") else numeric_fields(child)
 
 
-def test_the_saved_status_has_every_number_and_flag_of_the_schema(site):
-    """So that the next test notices a new field."""
+def test_fixture_covers_every_numeric_schema_field(site):
+    """Ensures that the next test notices new fields."""
     saved = {key for _, key in measurements(site.status)}
     assert set(numeric_fields(schema.SCHEMA["$defs"]["status"])) - saved == set()
 
 
-def test_every_number_and_flag_of_status_is_in_a_metric(site):
+def test_every_numeric_status_field_is_exported(site):
     before, missing = site.request("/metrics").text, []
     for parent, key in measurements(site.status):
         value = parent[key]
@@ -96,5 +96,5 @@ def test_rules_and_dashboard_use_only_metrics_that_exist(site, file):
 
 
 @pytest.mark.parametrize("file", ["reference/metrics.md", "es/reference/metrics.md"])
-def test_the_manual_lists_exactly_the_metrics(site, file):
+def test_documented_metrics_match_exported_metrics(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) == metric_names(site.request("/metrics").text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status page, as Chromium shows it. With SCREENSHOTS=DIRECTORY, each layout is also saved there."""
+"""Tests the status page in Chromium. Set SCREENSHOTS=DIRECTORY to save each layout."""
 
 import os
 
@@ -19,7 +19,7 @@ def browser():
 
 
 def with_texts(value, text):
-    """Returns an answer in which each string but the codes of findings and events is `text`."""
+    """Returns a copy of a response with every string, except codes, replaced by `text`."""
     if isinstance(value, dict):
         return {
             key: child if key in ("code", "event", "priority", "stage") else with_texts(child, text)
@@ -30,40 +30,40 @@ def with_texts(value, text):
     return text if isinstance(value, str) else value
 
 
-def test_it_is_one_file_without_a_script(site, browser):
+def test_page_is_self_contained_and_has_no_scripts(site, browser):
     browser.open(site.url)
     assert [url for url in browser.requests if not url.startswith("data:")] == [site.url]
     assert browser.each("script") == []
 
 
-def test_each_relay_has_its_state_its_share_and_a_band_that_wide(site, browser):
+def test_diagram_shows_relay_states_and_proportional_bands(site, browser):
     browser.open(site.url)
     assert browser.each("#path .path li", "e.innerText.split(/\\s+/).join(' ')") == [
         "ana OK 60%",
         "rosa OK 30%",
         "paz failing, not in DNS 10%",
     ]
-    # How many points of the left edge lie inside each band; a relay out of DNS has only a dashed line.
+    # Measure each band at its left edge. A withdrawn relay has only a dashed line.
     covered = "[...Array(300).keys()].filter(y => e.isPointInFill(new DOMPoint(0.1, y))).length"
     ana, rosa = browser.each("#path svg:first-of-type path:not(.cut)", covered)
     assert 1.7 < ana / rosa < 2.1
 
 
-def test_the_week_shows_when_a_relay_stopped(site, browser):
+def test_weekly_chart_shows_when_a_relay_stopped(site, browser):
     browser.open(site.url)
     assert browser.each("#week td:nth-child(2)") == ["4min ago", "11min ago", "2d ago"]
     assert browser.each("#week svg", "e.querySelectorAll('.messages').length") == [7, 7, 5]
     assert browser.each("#week svg", "e.lastElementChild.classList[0]") == ["canaries", "canaries", "hours"]
 
 
-def test_findings_queues_and_quarantine_are_there(site, browser):
+def test_shows_findings_queues_and_quarantine(site, browser):
     browser.open(site.url)
     assert ":\n  meshctl " in browser.each("#findings pre")[0]
     assert browser.each(".figure") == ["5", "2"]
     assert "paz.example, queued here" in browser.each("#queues li")[0]
 
 
-def test_it_says_what_waits_and_what_was_kept(site, browser):
+def test_shows_queued_mail_and_delivered_backlog(site, browser):
     browser.open(site.url)
     assert browser.each("#outage p") == [
         "2 messages are waiting at paz.",
@@ -90,7 +90,7 @@ def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browse
     assert browser.each("#friends td.number")[0] == "unknown"
 
 
-def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
+def test_suggests_mx_change_only_when_diagnosed(site, browser):
     browser.open(site.url)
     present, missing = browser.each("#dns pre")
     assert present == f"luz.example. MX 10 {site.status['mx']}."
@@ -105,7 +105,7 @@ def test_a_record_to_set_is_shown_only_when_meshd_asks_for_it(site, browser):
     assert browser.each("#dns pre") == [present]
 
 
-def test_events_are_in_words_and_no_error_is_left_out(site, browser):
+def test_describes_events_and_shows_every_error(site, browser):
     browser.open(site.url)
     assert browser.each("#events p") == [
         "paz's mail server is down; queuing its mail.\nConnection refused",
@@ -115,7 +115,7 @@ def test_events_are_in_words_and_no_error_is_left_out(site, browser):
     ]
 
 
-def test_an_event_words_the_case_of_its_finding(site, browser):
+def test_event_text_follows_finding_detail(site, browser):
     event = {
         "event": "warning_raised",
         "cause": "mx_addresses_wrong",
@@ -130,7 +130,7 @@ def test_an_event_words_the_case_of_its_finding(site, browser):
     ]
 
 
-def test_an_event_that_lacks_a_name_shows_no_code(site, browser):
+def test_event_with_missing_fields_shows_no_placeholders(site, browser):
     site.status["pool"] = "mx.libre.example"
     site.answers["log"] = [
         {"event": "warning_raised", "cause": "mx_without_tlsa", "domain": "luz.example"},
@@ -153,7 +153,7 @@ def test_a_static_mx_is_shown_with_its_addresses(site, browser):
     assert browser.each("header p", "e.offsetHeight")[0] < 60
 
 
-def test_no_string_of_meshd_becomes_markup(site, browser):
+def test_escapes_every_string_from_meshd(site, browser):
     elements = []
     for text in ("harmless", ATTACK):
         site.answers = with_texts(site.answers, text)
@@ -163,7 +163,7 @@ def test_no_string_of_meshd_becomes_markup(site, browser):
     assert browser.each("#events q")[0] == ATTACK
 
 
-def test_the_browser_would_run_no_script_that_got_in(site, browser):
+def test_csp_blocks_injected_scripts(site, browser):
     browser.open(site.url)
     inject = "s = document.createElement('script'); s.text = 'ran = true'; document.body.append(s)"
     assert browser.evaluate(f"ran = false; {inject}; ran") is False

@@ -15,7 +15,7 @@ from tests.support.build import SOURCE
 PATHS = ["/", "/metrics"]
 
 
-def test_it_listens_at_127_0_0_1_only(site):
+def test_listens_only_on_127_0_0_1(site):
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.2", site.port))
 
@@ -30,7 +30,7 @@ def test_a_tunnel_may_change_the_port(site, host):
     "host",
     ["eve.example", "localhost.eve.example", "127.0.0.1.eve.example:80", "localhost:1@eve.example", ""],
 )
-def test_a_name_that_was_rebound_to_loopback_gets_nothing(site, path, host):
+def test_rejects_dns_rebinding(site, path, host):
     response = site.request(path, Host=host)
     assert response.status == 421 and "luz" not in response.text
 
@@ -44,7 +44,7 @@ def test_it_serves_no_files(site):
     assert site.request("/../../etc/passwd").status == 404
 
 
-def test_stalled_clients_lock_nobody_out(site):
+def test_stalled_clients_do_not_block_others(site):
     with contextlib.ExitStack() as stack:
         address = ("127.0.0.1", site.port)
         *stalled, client = (stack.enter_context(socket.create_connection(address)) for _ in range(65))
@@ -65,7 +65,7 @@ def test_stalled_clients_lock_nobody_out(site):
     "header, language",
     [("es-AR,es;q=0.9,en;q=0.8", "es"), ("en-GB,es", "en"), ("de, es;q=0.5", "es"), ("est,../,*", "en")],
 )
-def test_the_page_is_in_the_first_language_of_the_browser_that_we_have(site, header, language):
+def test_uses_first_supported_browser_language(site, header, language):
     assert f"<html lang='{language}'>" in site.request("/", Accept_Language=header).text
 
 
@@ -79,20 +79,20 @@ def test_the_page_is_in_the_first_language_of_the_browser_that_we_have(site, hea
         (None, (503, "unknown\n")),
     ],
 )
-def test_health_is_503_while_mail_is_down_or_nobody_knows(site, state, answer):
+def test_health_is_503_when_critical_or_unknown(site, state, answer):
     site.answers = {"status": {"state": state}} if state else {}
     response = site.request("/health")
     assert (response.status, response.text) == answer
 
 
-def test_each_event_that_the_page_words_is_one_of_meshd():
+def test_every_described_event_exists_in_meshd():
     source = (SOURCE / "agent/log.c").read_text(encoding="utf-8")
     names = re.findall(r'\{LOG_\w+, "(\w+)"', source)
     worded = re.findall(r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8"))
     assert worded and set(worded) <= set(names)
 
 
-def test_without_meshd_both_resources_say_so(site):
+def test_page_and_metrics_report_meshd_down(site):
     site.answers.clear()
     page, metrics = map(site.request, PATHS)
     assert page.status == 503 and "service restart meshd" in page.text
@@ -112,7 +112,7 @@ def test_without_meshd_both_resources_say_so(site):
         },
     ],
 )
-def test_an_answer_of_the_wrong_shape_is_no_crash_and_never_green(site, answer):
+def test_malformed_response_neither_crashes_nor_looks_healthy(site, answer):
     site.answers = dict.fromkeys(site.answers, answer)
     page, metrics = map(site.request, PATHS)
     assert page.status == metrics.status == 200
