@@ -21,7 +21,7 @@ static void write_escaped(FILE *out, const char *text)
 }
 
 /* If `*markup` starts with `conversion`, skips it and returns true. */
-static bool take(const char **markup, const char *conversion)
+static bool skip_prefix(const char **markup, const char *conversion)
 {
 	size_t length = strlen(conversion);
 
@@ -39,18 +39,18 @@ void html(FILE *out, const char *markup, ...)
 	while (*markup != '\0') {
 		if (*markup != '%') {
 			fputc(*markup++, out);
-		} else if (take(&markup, "%s")) {
+		} else if (skip_prefix(&markup, "%s")) {
 			write_escaped(out, va_arg(arguments, const char *));
-		} else if (take(&markup, "%d")) {
+		} else if (skip_prefix(&markup, "%d")) {
 			fprintf(out, "%d", va_arg(arguments, int));
-		} else if (take(&markup, "%lld")) {
+		} else if (skip_prefix(&markup, "%lld")) {
 			fprintf(out, "%lld", va_arg(arguments, long long));
-		} else if (take(&markup, "%.0f")) {
+		} else if (skip_prefix(&markup, "%.0f")) {
 			fprintf(out, "%.0f", va_arg(arguments, double));
-		} else if (take(&markup, "%.1f")) {
+		} else if (skip_prefix(&markup, "%.1f")) {
 			fprintf(out, "%.1f", va_arg(arguments, double));
 		} else {
-			bool is_percent_sign = take(&markup, "%%");
+			bool is_percent_sign = skip_prefix(&markup, "%%");
 
 			INVARIANT(is_percent_sign);
 			fputc('%', out);

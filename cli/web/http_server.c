@@ -104,7 +104,7 @@ static enum MHD_Result respond(
 	return result;
 }
 
-static enum MHD_Result refuse(struct MHD_Connection *connection, unsigned status, const char *text)
+static enum MHD_Result send_error(struct MHD_Connection *connection, unsigned status, const char *text)
 {
 	return respond(connection, status, "text/plain; charset=utf-8", array_copy(text, strlen(text), 1));
 }
@@ -134,15 +134,15 @@ static enum MHD_Result on_request(void *argument, struct MHD_Connection *connect
 
 	(void)version, (void)upload, (void)upload_size, (void)state;
 	if (!is_loopback_host(header(connection, "Host")))
-		return refuse(connection, MHD_HTTP_MISDIRECTED_REQUEST,
+		return send_error(connection, MHD_HTTP_MISDIRECTED_REQUEST,
 		        "The Host header must be localhost or 127.0.0.1.\n");
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-		return refuse(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "This server is read-only.\n");
+		return send_error(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "This server is read-only.\n");
 	for (const struct http_resource *resource = site->resources; resource->path != NULL; resource++) {
 		if (strcmp(resource->path, path) == 0)
 			return send_resource(connection, resource, site->context);
 	}
-	return refuse(connection, MHD_HTTP_NOT_FOUND, "Not found.\n");
+	return send_error(connection, MHD_HTTP_NOT_FOUND, "Not found.\n");
 }
 
 static void forget_socket(struct site *site, int fd)

@@ -52,7 +52,7 @@ static void write_header(FILE *out, const json_t *status)
 
 	write_head(out, text, server);
 	html(out, "<header><h1 class='%s'>%s</h1>\n<p><b>%s</b><small>%s</small></p></header>\n",
-	        tone_of_server(status), text, server, time_label(field_integer(status, "time"), true).text);
+	        headline_tone(status), text, server, time_label(field_integer(status, "time"), true).text);
 	json_decref(headline);
 }
 
@@ -113,7 +113,7 @@ static void write_findings(FILE *out, const json_t *status)
 /* --- Queues and quarantine --- */
 
 /* Opens a section that shows a title and one prominent number. */
-static void open_figure(FILE *out, const char *id, const char *title, double number)
+static void open_counter_section(FILE *out, const char *id, const char *title, double number)
 {
 	html(out, "<section id='%s'><h2>%s</h2><p class='figure'>%.0f</p>\n", id, title, number);
 }
@@ -144,7 +144,7 @@ static void write_queues(FILE *out, const json_t *queue)
 
 	for (size_t i = 0; i < count; i++)
 		total += (double)field_integer(json_array_get(queue, i), "count");
-	open_figure(out, "queues", _("Queued messages"), total);
+	open_counter_section(out, "queues", _("Queued messages"), total);
 	html(out, "<ul>\n");
 	for (size_t i = 0; i < count && i < QUEUES_SHOWN; i++)
 		write_queue_entry(out, json_array_get(queue, i));
@@ -162,7 +162,7 @@ static void write_quarantine(FILE *out, const json_t *status)
 {
 	long long count = field_integer(status, "quarantine_messages");
 
-	open_figure(out, "quarantine", _("In quarantine"), (double)count);
+	open_counter_section(out, "quarantine", _("In quarantine"), (double)count);
 	html(out, "<small>");
 	if (count > 0) {
 		html_text(out, _("%.1f MiB; the newest is %s old."),

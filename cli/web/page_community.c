@@ -22,7 +22,7 @@ static bool has_member(const json_t *members, const json_t *member)
 }
 
 /* Returns how many of our messages `friend` reports in its queue. */
-static double waiting_at(const json_t *queue, const json_t *friend)
+static double count_queued_at(const json_t *queue, const json_t *friend)
 {
 	double messages = 0;
 
@@ -53,7 +53,7 @@ static void write_connection(FILE *out, const json_t *friend)
 static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 {
 	const json_t *status = json_object_get(answers, "status");
-	double waiting = waiting_at(json_object_get(answers, "queue"), friend);
+	double waiting = count_queued_at(json_object_get(answers, "queue"), friend);
 
 	html(out, "<tr><td><b>%s</b></td>", member_label(friend).text);
 	write_connection(out, friend);
@@ -70,7 +70,7 @@ static void write_friend(FILE *out, const json_t *answers, const json_t *friend)
 }
 
 /* Lists the parties that could intercept all mail, however many relays there are (SPEC 16.1). */
-static void write_trusted(FILE *out, const json_t *status)
+static void write_trusted_parties(FILE *out, const json_t *status)
 {
 	const json_t *publishers = json_object_get(status, "publishers");
 	const json_t *only_link = field_object(status, "only_link");
@@ -112,7 +112,7 @@ void page_write_friends(FILE *out, const json_t *answers)
 	html(out, "</table></div>\n");
 	if (count == 0)
 		html(out, "<small>%s</small>", _("No friends yet. To add one, run: meshctl friend add"));
-	write_trusted(out, json_object_get(answers, "status"));
+	write_trusted_parties(out, json_object_get(answers, "status"));
 	html(out, "</section>\n");
 }
 
@@ -150,7 +150,7 @@ static void write_records(FILE *out, const json_t *status, const json_t *domain)
 {
 	const json_t *record = field_object(domain, "mx_record"),
 	             *diagnosis = field_object(domain, "diagnosis");
-	const char *name = field_text(domain, "domain"), *tone = tone_of_evidence(mx_state(domain));
+	const char *name = field_text(domain, "domain"), *tone = state_tone(mx_state(domain));
 
 	html(out, "<div class='records'><b>%s</b><span class='state %s'>", name, tone);
 	if (strcmp(tone, TONE_GOOD) == 0)

@@ -20,12 +20,12 @@
 enum { EVENTS_SHOWN = 10 };
 
 /* Each {placeholder} is replaced with the event field of that name. */
-static const struct wording {
+static const struct event_text {
 	const char *event;
 	const char *tone;
 	const char *text;
 	bool shows_cause; /* append the title of the finding in the event's "cause" */
-} wordings[] = {
+} event_texts[] = {
         {"started", TONE_PLAIN, N_("meshd started."), false},
         {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
         {"configuration_reloaded", TONE_PLAIN, N_("Configuration reloaded."), false},
@@ -64,19 +64,19 @@ static const struct wording {
 };
 
 /* Returns NULL if the event has no description or refers to an unnamed member. */
-static const struct wording *wording_of(const json_t *event)
+static const struct event_text *find_event_text(const json_t *event)
 {
-	for (size_t i = 0; i < ARRAY_COUNT(wordings); i++) {
-		if (!field_equals(event, "event", wordings[i].event))
+	for (size_t i = 0; i < ARRAY_COUNT(event_texts); i++) {
+		if (!field_equals(event, "event", event_texts[i].event))
 			continue;
-		if (strstr(wordings[i].text, "{member}") != NULL && field_equals(event, "member", ""))
+		if (strstr(event_texts[i].text, "{member}") != NULL && field_equals(event, "member", ""))
 			return NULL;
-		return &wordings[i];
+		return &event_texts[i];
 	}
 	return NULL;
 }
 
-static bool is_own_domain(const json_t *status, const char *name)
+static bool is_local_domain(const json_t *status, const char *name)
 {
 	const json_t *domains = json_object_get(status, "domains");
 
@@ -99,7 +99,7 @@ static json_t *title_values_new(const char *title, const json_t *event, const js
 
 	json_object_set_new(values, "pool", json_string(pool));
 	json_object_set_new(values, "parent", json_string(dot != NULL ? dot + 1 : ""));
-	if (!is_own_domain(status, domain))
+	if (!is_local_domain(status, domain))
 		json_object_set_new(values, "host", json_string(domain));
 	if (field_equals(event, "member", ""))
 		json_object_set_new(values, "member", json_string(_("another member")));
@@ -135,13 +135,13 @@ static void write_cause(FILE *out, const json_t *event, const json_t *status)
 	json_decref(values);
 }
 
-static void write_sentence(
-        FILE *out, const json_t *event, const struct wording *wording, const json_t *status)
+static void write_event(
+        FILE *out, const json_t *event, const struct event_text *event_text, const json_t *status)
 {
-	char *text = fill_template(wording->text, event);
+	char *text = fill_template(event_text->text, event);
 
-	html(out, "<p class='%s' title='%s'>%s", wording->tone, field_text(event, "line"), text);
-	if (wording->shows_cause)
+	html(out, "<p class='%s' title='%s'>%s", event_text->tone, field_text(event, "line"), text);
+	if (event_text->shows_cause)
 		write_cause(out, event, status);
 	if (field_equals(event, "priority", "error") || field_equals(event, "priority", "warning"))
 		html_quotation(out, reason_label(event).text);
@@ -156,13 +156,13 @@ void page_write_events(FILE *out, const json_t *log, const json_t *status)
 	html(out, "<section id='events'><h2>%s</h2>\n<ol class='events'>\n", _("Recent events"));
 	for (size_t i = json_array_size(log); i > 0 && shown < EVENTS_SHOWN; i--) {
 		const json_t *event = json_array_get(log, i - 1);
-		const struct wording *wording = wording_of(event);
+		const struct event_text *event_text = find_event_text(event);
 
-		if (wording == NULL && !field_equals(event, "priority", "error"))
+		if (event_text == NULL && !field_equals(event, "priority", "error"))
 			continue;
 		html(out, "<li><time>%s</time>", time_label(field_integer(event, "time"), true).text);
-		if (wording != NULL)
-			write_sentence(out, event, wording, status);
+		if (event_text != NULL)
+			write_event(out, event, event_text, status);
 		else
 			html(out, "<p class='%s' lang='en'><code>%s</code></p>", TONE_BAD,
 			        field_text(event, "line"));

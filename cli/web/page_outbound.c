@@ -10,7 +10,7 @@
 static void write_state(FILE *out, const char *state)
 {
 	if (state[0] != '\0')
-		html(out, " <span class='state %s'>%s</span>", tone_of_evidence(state), evidence_word(state));
+		html(out, " <span class='state %s'>%s</span>", state_tone(state), evidence_word(state));
 }
 
 static void write_paragraph(FILE *out, const json_t *paragraph)

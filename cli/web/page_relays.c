@@ -90,7 +90,7 @@ static struct week read_week(const json_t *status)
 
 static const char *relay_tone(const struct relay *relay)
 {
-	return tone_of_evidence(relay_state(relay->entry));
+	return state_tone(relay_state(relay->entry));
 }
 
 /* --- The mail path --- */
@@ -160,7 +160,7 @@ static const char *home_tone(const json_t *status)
 
 	json_array_foreach(json_object_get(status, "domains"), i, domain) {
 		const json_t *stage = json_array_get(json_object_get(domain, "stages"), 0);
-		const char *stage_tone = tone_of_evidence(field_text(stage, "state"));
+		const char *stage_tone = state_tone(field_text(stage, "state"));
 
 		if (strcmp(tone, TONE_BAD) != 0 && strcmp(stage_tone, TONE_GOOD) != 0)
 			tone = stage_tone;
@@ -168,7 +168,7 @@ static const char *home_tone(const json_t *status)
 	return tone;
 }
 
-static void write_picture(FILE *out, const json_t *status, const struct week *week)
+static void write_flow_diagram(FILE *out, const json_t *status, const struct week *week)
 {
 	unsigned long total = week->total < (double)INT32_MAX ? (unsigned long)week->total : INT32_MAX;
 
@@ -204,8 +204,8 @@ static void write_domain(FILE *out, const json_t *domain)
 		const json_t *stage = json_array_get(stages, i);
 		const char *state = field_text(stage, "state");
 
-		html(out, "<li class='%s' title='%s'>%s</li>\n", tone_of_evidence(state),
-		        evidence_word(state), code_text_get(stage_names, field_text(stage, "stage")));
+		html(out, "<li class='%s' title='%s'>%s</li>\n", state_tone(state), evidence_word(state),
+		        code_text_get(stage_names, field_text(stage, "stage")));
 	}
 	html(out, "</ol></div>\n");
 }
@@ -217,7 +217,7 @@ void page_write_mail_path(FILE *out, const json_t *status)
 
 	html(out, "<section id='path'><h2>%s</h2>\n", _("Inbound mail"));
 	if (week.relay_count > 0)
-		write_picture(out, status, &week);
+		write_flow_diagram(out, status, &week);
 	else
 		html(out, "<p>%s</p>\n", _("You have no relays yet."));
 	for (size_t i = 0; i < json_array_size(domains); i++)

@@ -7,14 +7,14 @@
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
 
-const char *tone_of_evidence(const char *state)
+const char *state_tone(const char *state)
 {
 	if (strcmp(state, "verified") == 0)
 		return TONE_GOOD;
 	return strcmp(state, "broken") == 0 ? TONE_BAD : TONE_UNSURE;
 }
 
-const char *tone_of_server(const json_t *status)
+const char *headline_tone(const json_t *status)
 {
 	static const struct {
 		const char *state, *tone;

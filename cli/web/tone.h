@@ -12,7 +12,7 @@
 #define TONE_PLAIN "plain"
 
 /* Returns the tone of "verified", "untested" or "broken". */
-const char *tone_of_evidence(const char *state);
+const char *state_tone(const char *state);
 
 /* Returns the headline's tone for a status response. */
-const char *tone_of_server(const json_t *status);
+const char *headline_tone(const json_t *status);

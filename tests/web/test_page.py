@@ -18,15 +18,15 @@ def browser():
         yield browser
 
 
-def with_texts(value, text):
+def replace_strings(value, text):
     """Returns a copy of a response with every string, except codes, replaced by `text`."""
     if isinstance(value, dict):
         return {
-            key: child if key in ("code", "event", "priority", "stage") else with_texts(child, text)
+            key: child if key in ("code", "event", "priority", "stage") else replace_strings(child, text)
             for key, child in value.items()
         }
     if isinstance(value, list):
-        return [with_texts(child, text) for child in value]
+        return [replace_strings(child, text) for child in value]
     return text if isinstance(value, str) else value
 
 
@@ -156,7 +156,7 @@ def test_a_static_mx_is_shown_with_its_addresses(site, browser):
 def test_escapes_every_string_from_meshd(site, browser):
     elements = []
     for text in ("harmless", ATTACK):
-        site.answers = with_texts(site.answers, text)
+        site.answers = replace_strings(site.answers, text)
         browser.open(site.url)
         elements.append(browser.each("*", "[e.tagName, ...e.getAttributeNames()]"))
     assert elements[0] == elements[1]
@@ -175,6 +175,6 @@ def test_it_fits_the_window(site, browser, width, language, scheme):
     if directory := os.environ.get("SCREENSHOTS"):
         browser.screenshot(f"{directory}/page-{width}.png")
     assert browser.each("#week h2") == [{"en": "Last 7 days", "es": "Últimos 7 días"}[language]]
-    site.answers = with_texts(site.answers, "w" * 100)
+    site.answers = replace_strings(site.answers, "w" * 100)
     browser.open(site.url, width, language, scheme)
     assert browser.evaluate("document.documentElement.scrollWidth") <= width

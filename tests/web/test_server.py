@@ -88,8 +88,10 @@ def test_health_is_503_when_critical_or_unknown(site, state, answer):
 def test_every_described_event_exists_in_meshd():
     source = (SOURCE / "agent/log.c").read_text(encoding="utf-8")
     names = re.findall(r'\{LOG_\w+, "(\w+)"', source)
-    worded = re.findall(r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8"))
-    assert worded and set(worded) <= set(names)
+    described = re.findall(
+        r'\{"(\w+)", TONE_', (SOURCE / "cli/web/page_events.c").read_text(encoding="utf-8")
+    )
+    assert described and set(described) <= set(names)
 
 
 def test_page_and_metrics_report_meshd_down(site):
