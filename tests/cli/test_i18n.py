@@ -32,7 +32,7 @@ def test_the_setting_overrides_lang(server, setting, lang, prefix):
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
-@pytest.mark.parametrize("command", ["--help", "why --help", "why"])
+@pytest.mark.parametrize("command", ["--help", "why --help", "trace"])
 def test_the_setting_holds_for_help_and_usage_errors(server, command):
     server.append("meshd.conf", "language es\n")
     assert "uso: meshctl" in server.run(*command.split())[1]

@@ -91,7 +91,7 @@ def test_a_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
     daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(failed, state="failed")]})
     daemon.answer_to("queue", [counted("luz.example", ROSA, 2)])
     output = server.fails("queue", status=status)
-    assert "rosa reports" in output
+    assert "Queued at rosa" in output
     if failed is SELF:
         assert "could not be listed" in output and "No mail" not in output
         assert server.json("queue") == {"error": {"code": "failed"}}

@@ -17,7 +17,7 @@ from tests.support.terminal import Terminal
 def test_colour(server, daemon, environment, has_colour):
     daemon.reply = json.dumps({"result": load("status")}).encode()
     with Terminal([server.meshctl, "--prefix", server.prefix, "status"], **environment) as terminal:
-        output = terminal.read_until("nothing")
+        output = terminal.read_until("luz.example")
     assert ("\x1b[1;32mOK: mail is arriving at luz\x1b[0m" in output) == ("\x1b" in output) == has_colour
 
 

@@ -58,7 +58,7 @@ def test_a_misspelt_command_gets_a_suggestion(blank):
 @pytest.mark.parametrize(
     "command",
     [
-        "why",
+        "trace",
         "members x",
         "domain add",
         "setup everything",
