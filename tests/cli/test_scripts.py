@@ -187,4 +187,4 @@ def test_a_name_server_has_the_zone_only_if_it_is_seen_to_answer(blank, answer, 
 @pytest.mark.parametrize("status", range(4))
 def test_setup_says_if_its_result_was_not_tested(blank, status):
     output = run_lib(blank, f"meshctl() {{ return {status}; }}; net=libre check=no missing=yes; finish", "C")
-    assert ("not tested" in output) == (status == 3)
+    assert ("Could not check" in output) == (status == 3)

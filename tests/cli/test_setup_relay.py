@@ -55,7 +55,13 @@ BACK = 'server=$(server_on 25); describe_rollback 26 "$(moves_between 25 26 | cu
 @pytest.mark.parametrize(
     "image, addresses, report, change, rollback",
     [
-        ("ghcr.io/mailu/nginx", ["192.0.2.1"], {}, 'front to "192.0.2.1:26:25"', 'to "192.0.2.1:25:25"'),
+        (
+            "ghcr.io/mailu/nginx",
+            ["192.0.2.1"],
+            {},
+            'front service\'s port "192.0.2.1:25:25" to "192.0.2.1:26:25"',
+            'to "192.0.2.1:25:25"',
+        ),
         ("mailcow/postfix", [""], {}, "SMTP_PORT=26.", "SMTP_PORT=25."),
         ("mailcow/postfix", ["192.0.2.1"], {}, "SMTP_PORT=192.0.2.1:26.", "SMTP_PORT=192.0.2.1:25."),
         ("mailcow/postfix", ["", "2001:db8::1"], {}, 'to "[2001:db8::1]:26:25"', 'to "[2001:db8::1]:25:25"'),
