@@ -41,7 +41,7 @@ def readable_secrets(rosa):
     return rosa.sh(f"find {' '.join(secrets)} -exec {AS_USER} test -r {{}} ';' -print").split()
 
 
-def test_who_reads_the_status_reads_no_key(rosa):
+def test_status_reader_cannot_read_keys(rosa):
     """SPEC 12.2"""
     assert "rosa" in rosa.sh(f"{AS_USER} meshctl status", check=False)
     assert readable_secrets(rosa) == []
@@ -84,7 +84,7 @@ def user_runs(rosa, program, arguments):
         rosa.sh(f"kill {pid}")
 
 
-def test_a_user_who_locks_all_that_can_be_opened_stops_nothing(rosa):
+def test_user_file_locks_block_no_service(rosa):
     other = "meshctl --prefix /tmp/other"
     rosa.sh(f"{other} --net {NET} init --yes --name eva --vpn tinc --public-address 8.8.8.8 --pool pool.test")
     rosa.sh(f"rm {VAR}/tables/probe.lmdb; meshctl config set pool pool2.test")  # so that meshd creates one
@@ -106,7 +106,7 @@ def test_no_user_can_write_to_our_directories(rosa):
     assert [line for line in lines if not re.search(r"/work\b.*No such file or directory", line)] == []
 
 
-def test_a_user_at_the_port_for_outbound_mail_does_not_close_port_25(rosa):
+def test_user_holding_outbound_port_does_not_close_port_25(rosa):
     def relays_ports():
         return set(re.findall(r':(\d+) .*"master"', rosa.sh("ss -Hlntp src 0.0.0.0")))
 
@@ -119,13 +119,13 @@ def test_a_user_at_the_port_for_outbound_mail_does_not_close_port_25(rosa):
     wait_until("the relay has both ports", lambda: relays_ports() == {"25", "2587"})
 
 
-def test_the_name_of_a_users_process_gets_into_no_command(rosa):
+def test_process_name_cannot_inject_into_fix(rosa):
     rosa.sh(f"systemctl stop meshd@{NET}")
     with user_runs(rosa, LISTEN, "10655") as pid:
         assert re.findall(r"  kill (.*)", rosa.sh("meshctl doctor", check=False)) == [pid]
 
 
-def test_the_name_of_a_users_file_runs_no_command(rosa):
+def test_file_name_cannot_inject_into_fix(rosa):
     """The user has made it while the directory was writable."""
     rosa.sh(f"install -o nobody /dev/null '{ETC}/x;>owned'")
     (fact,) = [

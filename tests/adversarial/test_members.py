@@ -124,7 +124,7 @@ def test_phantom_keys_displace_no_relay(community):
     eva.write(path, original)
 
 
-def test_liars_take_no_relay_out_of_dns(community):
+def test_lying_relays_cannot_remove_honest_relays_from_dns(community):
     """eva and teo now run the liar. Their MTAs answer probes, pass canaries, and defer all other mail."""
     for name in ("eva", "teo"):
         machine = community[name]
@@ -141,7 +141,7 @@ def test_liars_take_no_relay_out_of_dns(community):
     community.wait_until_mail_arrives("luz")
 
 
-def test_a_liar_cannot_send_from_anothers_domain(community):
+def test_liar_cannot_send_from_another_members_domain(community):
     """ana relays her friends' outbound mail. eva's card claims luz's domain."""
 
     def ask(pin, sender):
@@ -190,7 +190,7 @@ def answer_pepe_with(community, action):
     community["luz"].sh("systemctl restart postfix")
 
 
-def test_a_friends_friend_gets_no_share_of_a_queue(community):
+def test_friend_of_friend_gets_no_route(community):
     """rosa and paz are friends of luz, but not of her friend leo."""
     community.wait_for_relays("leo", ["ana"])
     for relay in ("rosa", "paz"):
@@ -198,7 +198,7 @@ def test_a_friends_friend_gets_no_share_of_a_queue(community):
         assert rcpt(community, relay, "pepe", LEO).startswith("4")
 
 
-def test_a_friend_uses_up_only_its_own_quota(community):
+def test_friend_uses_up_only_its_own_quota(community):
     use_up_quota(community, "leo", LEO)
     community["luz"].sh("systemctl stop postfix")
     assert rcpt(community, "ana", "marta").startswith("250")
@@ -207,13 +207,13 @@ def test_a_friend_uses_up_only_its_own_quota(community):
     community["leo"].sh("systemctl start postfix")
 
 
-def test_sender_relay_and_home_read_of_a_full_quota(community):
+def test_full_quota_is_reported_to_sender_relay_and_home(community):
     assert "queue quota" in use_up_quota(community, "luz", LUZ)
     assert "quota" in community.wait_for_finding("ana", "friend_quota_used_up")["text"]
     assert "quota" in community.wait_for_finding("luz", "quota_used_up")["text"]
 
 
-def test_a_full_quota_stops_no_live_mail(community):
+def test_full_quota_does_not_stop_live_mail(community):
     """luz is back, and defers what is queued for her."""
     answer_pepe_with(community, "defer")
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
@@ -225,7 +225,7 @@ def test_a_full_quota_stops_no_live_mail(community):
     wait_until(f"ana's queue still has {QUOTA} messages", has_the_quota)
 
 
-def test_refused_messages_leave_the_queue_without_a_bounce(community):
+def test_rejected_backlog_is_quarantined_without_bounces(community):
     answer_pepe_with(community, "reject")
 
     def is_flushed():
@@ -251,7 +251,7 @@ def test_slow_name_servers_delay_only_their_own_domains(community):
     assert [answer["domain"] for answer in answers if answer["records"]] == [LUZ]
 
 
-def test_a_publisher_behind_a_router_without_hairpin_nat_finds_itself(community):
+def test_publisher_behind_a_router_without_hairpin_nat_finds_itself(community):
     ana = community["ana"]
     ana.run("nft", "add table ip router; add chain ip router out { type filter hook output priority 0; }")
     ana.run("nft", f"add rule ip router out ip daddr {ana.public} drop")
@@ -260,7 +260,7 @@ def test_a_publisher_behind_a_router_without_hairpin_nat_finds_itself(community)
     assert ana.public in [server["address"] for server in result["servers"] if server["is_authoritative"]]
 
 
-def test_a_name_server_that_lacks_a_member_is_named(community):
+def test_reports_name_server_with_missing_member(community):
     """A third name server has an old zone, and tells some senders that luz's MX does not exist."""
     paz = community["paz"]
     head = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA paz hostmaster 1 3600 600 2419200 5\n"
@@ -286,7 +286,7 @@ def spf_addresses(community, name, server):
     return addresses
 
 
-def test_a_crowd_of_invented_members_harms_no_zone_and_no_spf_record(community):
+def test_sybil_members_do_not_damage_zone_or_spf(community):
     community.join("mar", 34)
     community.befriend("mar", "rosa")
     rosa, mar_mx = community["rosa"], community.mx("mar")
@@ -321,12 +321,12 @@ def test_a_crowd_of_invented_members_harms_no_zone_and_no_spf_record(community):
     )
 
 
-def test_a_friends_friend_gets_no_session(community):
+def test_friends_friend_gets_no_session(community):
     with hostile_peer(community, "leo", "paz", "flood") as is_accepted:
         assert not is_accepted
 
 
-def test_a_flood_costs_little_cpu_time(community):
+def test_flood_costs_little_cpu_time(community):
     seconds, share_max = 10, 0.075
 
     def cpu_seconds():
@@ -348,7 +348,7 @@ def test_nothing_was_lost(community):
     scenario.nothing_was_lost(community)
 
 
-def test_a_stolen_server_gets_nothing_from_who_blocks_it(community):
+def test_blocking_stolen_server_defers_its_mail(community):
     """luz's server was stolen. ana blocks it, and reads what the others have to type."""
     command = f"meshctl block {community.key_line('luz').split()[2]}"
     assert command in community.run("ana", "meshctl block luz")

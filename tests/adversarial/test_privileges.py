@@ -115,7 +115,7 @@ def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchange
         rosa.sh("meshctl undo", check=False)
 
 
-def test_after_a_typing_error_root_uses_its_own_copy(rosa):
+def test_root_uses_its_own_last_valid_config_after_typo(rosa):
     """It generates the relay's lost configuration, whatever meshd has in its copy."""
     table_files(rosa)
     main_cf = f"/etc/meshd-relay/{NET}/main.cf"
@@ -158,7 +158,7 @@ def test_huge_routes_do_not_fill_the_queues_disk(rosa, copied_route):
 
 
 @pytest.mark.parametrize("count", [2, 10000])
-def test_a_full_queue_disk_leaves_the_old_copy_and_a_configured_relay(rosa, full_queue_disk, count):
+def test_relay_config_keeps_old_routes_when_queue_disk_is_full(rosa, full_queue_disk, count):
     """Few routes fit into a pipe, so the helper that reads them succeeds."""
     main_cf = f"/etc/meshd-relay/{NET}/main.cf"
     before = rosa.read(main_cf)
@@ -168,7 +168,7 @@ def test_a_full_queue_disk_leaves_the_old_copy_and_a_configured_relay(rosa, full
     assert rosa.read(f"{QUEUE}/routes") == f"{ROUTE}\n"
 
 
-def test_undo_reads_no_journal_that_meshd_can_write(rosa, target_stays_unchanged):
+def test_undo_ignores_journals_writable_by_meshd(rosa, target_stays_unchanged):
     plant_links(rosa, {})
     journals = f"{VAR}/undo/relay {VAR}/meshd.undo {VAR}/tables/undo"
     as_meshd(rosa, f"mkdir {VAR}/undo; printf 'file\\t{TARGET}/secret\\n' | tee {journals}")
@@ -191,7 +191,7 @@ exit 1
         ("meshd-ingress", "meshd-ingress", "meshctl quarantine release 00000001"),
     ],
 )
-def test_a_helper_gets_no_descriptor_of_roots_terminal(rosa, key, program, user, command):
+def test_helper_does_not_inherit_roots_terminal(rosa, key, program, user, command):
     """A compromised process of the same user could take it over, and read what root types later."""
     table_files(rosa)
     plant_links(rosa, {})
@@ -209,7 +209,7 @@ def test_a_helper_gets_no_descriptor_of_roots_terminal(rosa, key, program, user,
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
-def test_who_handles_mail_reads_neither_the_key_nor_the_state(rosa, user):
+def test_ingress_and_milter_cannot_read_key_or_state(rosa, user):
     rosa.sh(f"systemctl start meshd@{NET}", check=False)
     stop_meshd(rosa)
     as_ingress(rosa, f"cat {ETC}/tls.pem")
@@ -218,7 +218,7 @@ def test_who_handles_mail_reads_neither_the_key_nor_the_state(rosa, user):
             as_user(user, rosa, f"cat {path}")
 
 
-def test_user_meshd_reads_no_quarantined_mail(rosa):
+def test_meshd_user_cannot_read_quarantine(rosa):
     with pytest.raises(AssertionError, match="Permission denied"):
         rosa.run("setpriv", "--reuid=meshd", "--regid=meshd", "--init-groups", "ls", QUARANTINE)
 
@@ -231,7 +231,7 @@ def test_root_follows_no_link_in_the_quarantine(rosa, key, target_stays_unchange
     rosa.sh(f"meshctl quarantine delete {name}")
 
 
-def test_a_link_reveals_none_of_roots_tables(rosa):
+def test_symlink_does_not_expose_roots_tables(rosa):
     """Postfix reads meshd's tables without root's privileges."""
     tables = [name for name in table_files(rosa) if name.endswith(".lmdb")]
     rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
@@ -244,7 +244,7 @@ def test_a_link_reveals_none_of_roots_tables(rosa):
     rosa.sh("meshctl undo", check=False)
 
 
-def test_a_key_line_injects_nothing(rosa, key):
+def test_rejects_injection_in_key_line(rosa, key):
     before = rosa.sh(f"cd {ETC}; cat meshd.conf friends domains blocked")
     for line in (
         f'correomesh1 eva";relay yes {key} 10.66.0.66 10655 -',
@@ -276,7 +276,7 @@ def impersonate_meshd(machine, replies):
     threading.Thread(target=serve, daemon=True).start()
 
 
-def test_replies_of_meshd_inject_nothing(rosa, key):
+def test_sanitizes_hostile_meshd_replies(rosa, key):
     """Not into the terminal, the files in /etc/meshd, or the shell."""
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
     names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "x\nrelay no", "ana"]

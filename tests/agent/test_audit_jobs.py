@@ -30,7 +30,7 @@ def audit(job):
     return lambda domain=DOMAIN: job("domain-audit", zone=domain)
 
 
-def test_the_audit_asks_every_server_that_the_parent_or_the_zone_names(net, audit):
+def test_audit_queries_all_parent_and_zone_name_servers(net, audit):
     configure(f"public_address {PUBLIC}")
     records = f"@ MX 10 {MEMBER_NAME}.\n@ NS extra.example."
     host(
@@ -59,7 +59,7 @@ def test_the_audit_asks_every_server_that_the_parent_or_the_zone_names(net, audi
     assert list(map(records_of, found["servers"])) == [[(10, MEMBER_NAME)], [], [], [], [], []]
 
 
-def test_the_audit_tells_dead_servers_from_a_path_that_only_we_lack(net, audit):
+def test_audit_distinguishes_dead_servers_from_local_routing_failure(net, audit):
     host(net, {NOBODY: MX})
     assert audit()["resolver_answers"]
     host(net, {NOBODY: ""})
@@ -70,7 +70,7 @@ def test_the_audit_tells_dead_servers_from_a_path_that_only_we_lack(net, audit):
     assert [audit()[field] for field in ("servers", "reason")] == [[], "example: SERVFAIL"]
 
 
-def test_the_audit_follows_the_signatures_from_the_ds_record_to_the_mx_set(net, audit):
+def test_audit_validates_chain_from_ds_to_mx(net, audit):
     key, other, records = Key(), Key(), f"@ MX 10 {MEMBER_NAME}."
     host(net, {ONE: f"{records}\n@ DNSKEY {other.dnskey}"}, parent=f"luz DS {key.ds(DOMAIN)}", key=key)
     expired = Zone(DOMAIN, "", key=key, age_days=2)
@@ -93,7 +93,7 @@ def test_the_audit_follows_the_signatures_from_the_ds_record_to_the_mx_set(net, 
     assert audit()["security"] == "unsigned"
 
 
-def test_our_static_mx_is_resolved_at_its_own_servers_and_not_probed(net, job):
+def test_static_mx_is_resolved_authoritatively_and_not_probed(net, job):
     def hosts():
         found = job("domain-audit", zone=DOMAIN, own_label=label)["hosts"]
         return [(each["status"], each["addresses"], each["reason"]) for each in found]
@@ -107,7 +107,7 @@ def test_our_static_mx_is_resolved_at_its_own_servers_and_not_probed(net, job):
         assert hosts()[0] == ("static_unresolved", [], "SERVFAIL")
 
 
-def test_the_audit_knows_our_own_hosts_and_an_alias_of_a_member(net, audit):
+def test_audit_recognizes_local_hosts_and_member_aliases(net, audit):
     configure(f"home a.{DOMAIN} 25\npublic_address b.{DOMAIN}")
     host(net, {ONE: f"@ MX 1 a\n@ MX 2 b\n@ MX 3 c\n@ MX 4 d\nc CNAME {MEMBER_NAME}.\nd CNAME e"})
     found = audit()
@@ -116,7 +116,7 @@ def test_the_audit_knows_our_own_hosts_and_an_alias_of_a_member(net, audit):
     assert [each["is_member_alias"] for each in found["hosts"]] == [False, False, True, False]
 
 
-def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, audit):
+def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
     def hosts():
         return [(each["preference"], each["status"], each["reason"]) for each in audit()["hosts"]]
 
@@ -151,7 +151,7 @@ def test_the_audit_offers_each_other_mx_host_a_message_for_the_postmaster(net, a
     ]
 
 
-def test_an_mx_host_may_have_an_underscore(net, audit):
+def test_mx_host_may_have_an_underscore(net, audit):
     records = f"@ MX 1 _dc-mx.1\n_dc-mx.1 A {OWN}\n@ MX 2 _dc-mx.2\n_dc-mx.2 A {OWN}\n_dc-mx.2 A {UNROUTED}"
     host(net, {ONE: records})
     hosts = [(each["status"], each["has_other_ipv4"]) for each in audit()["hosts"]]
@@ -168,12 +168,12 @@ def test_an_mx_host_may_have_an_underscore(net, audit):
         ("", False),
     ],
 )
-def test_the_audit_sees_whether_a_domain_without_mx_leads_here(net, audit, records, is_ours):
+def test_audit_detects_implicit_mx_pointing_here(net, audit, records, is_ours):
     host(net, {ONE: records})
     assert audit()["is_own_implicit_mx"] == is_ours
 
 
-def test_the_audit_sees_that_a_domain_is_an_alias(net, audit):
+def test_audit_detects_cname_domain(net, audit):
     host(net, {ONE: f"{MX}\nshop CNAME shop.hoster.example."})
     assert [audit(name)["servers"][0]["is_alias"] for name in (DOMAIN, f"shop.{DOMAIN}")] == [False, True]
 
@@ -181,7 +181,7 @@ def test_the_audit_sees_that_a_domain_is_an_alias(net, audit):
 # --- Absence notices ---
 
 
-def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
+def test_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
     """SPEC 8.14. A local MTA would hide that the notice cannot be delivered."""
 
     def notify(domain):
@@ -208,7 +208,7 @@ def test_a_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
 
 
 @pytest.mark.parametrize("server", [TWO, f"c.{DOMAIN}"])
-def test_the_quarantine_notice_goes_to_a_home_server_elsewhere(net, job, server):
+def test_quarantine_notice_goes_to_remote_mail_server(net, job, server):
     heard = []
     configure(f"home {server} 25")
     host(net, {ONE: f"c A {TWO}"})
@@ -217,7 +217,7 @@ def test_the_quarantine_notice_goes_to_a_home_server_elsewhere(net, job, server)
     assert f"RCPT TO:<postmaster@{DOMAIN}>" in heard
 
 
-def test_a_test_alert_to_a_mistyped_domain_fails_although_our_server_would_accept_it(net, job):
+def test_only_test_alert_fails_for_mistyped_domain(net, job):
     configure(f"alert_to luz@none.{DOMAIN}")
     host(net, {ONE: MX})
     with mail_server("127.0.0.1", "250 Ok", []):

@@ -47,37 +47,37 @@ def wait_for_log(text):
     sandbox.wait_until(f"the log has {text!r}", lambda: text in sandbox.read(LOG), seconds=30)
 
 
-def test_the_start_is_logged(meshd):
+def test_start_is_logged(meshd):
     wait_for_log("notice: started")
 
 
-def test_the_vpn_address_is_logged_when_it_is_missing_and_when_it_is_back(meshd):
+def test_logs_loss_and_return_of_vpn_address(meshd):
     wait_for_log(f"warning: VPN address missing address={VPN_ADDRESS}")
     sandbox.add_addresses(VPN_ADDRESS)
     wait_for_log(f"notice: VPN address restored address={VPN_ADDRESS}")
     assert f"{VPN_ADDRESS}:10655" in sandbox.run("ss", "-lnt").stdout
 
 
-def test_a_state_db_that_cannot_be_written_is_logged_once(meshd):
+def test_state_db_that_cannot_be_written_is_logged_once(meshd):
     wait_for_log("error: state DB not written")
     os.makedirs(VAR)
     wait_for_log("notice: state DB recovered")
     assert sandbox.read(LOG).count("state DB not written") == 1
 
 
-def test_a_job_that_keeps_failing_is_logged_once(meshd):
+def test_job_that_keeps_failing_is_logged_once(meshd):
     wait_for_log("warning: job failed job=delegation failure=no-configured-resolver")
     assert sandbox.read(LOG).count("job=delegation") == 1
 
 
-def test_a_bad_edit_is_logged_with_its_line_and_survived(meshd):
+def test_logs_invalid_config_line_and_keeps_running(meshd):
     replace_settings("nonsense 1\n" + SETTINGS)
     wait_for_log(f'error: configuration rejected cause=unknown_setting reason="{ETC}/meshd.conf, line 1:')
     replace_settings(SETTINGS)
     wait_for_log("info: configuration reloaded")
 
 
-def test_a_second_daemon_does_not_start(meshd, build):
+def test_second_daemon_does_not_start(meshd, build):
     second = sandbox.run(*command(build), check=False)
     assert second.returncode == 1 and "control.sock" in second.stdout
 
@@ -96,7 +96,7 @@ def test_only_the_milters_group_may_report_a_deferred_domain(meshd):
     wait_for_log("job=mx-here")
 
 
-def test_sighup_without_a_change_is_no_event_and_sigterm_stops(meshd):
+def test_ignores_sighup_without_changes_and_stops_on_sigterm(meshd):
     meshd.send_signal(signal.SIGHUP)
     meshd.send_signal(signal.SIGTERM)
     assert meshd.wait(timeout=30) == 0
@@ -104,7 +104,7 @@ def test_sighup_without_a_change_is_no_event_and_sigterm_stops(meshd):
     assert sandbox.read(LOG).count("configuration reloaded") == 1
 
 
-def test_after_a_bad_edit_it_starts_with_the_last_valid_files(meshd, build):
+def test_starts_with_last_valid_config_after_bad_edit(meshd, build):
     replace_settings("nonsense 1\n")
     with subprocess.Popen(command(build), stderr=subprocess.PIPE, text=True) as again:
         lines = itertools.takewhile(lambda line: "notice: started" not in line, again.stderr)
@@ -114,7 +114,7 @@ def test_after_a_bad_edit_it_starts_with_the_last_valid_files(meshd, build):
     assert again.returncode == 0 and worker.stdout == "no such job\n"
 
 
-def test_the_log_is_followed_through_a_restart_and_has_what_came_before(meshd, build):
+def test_log_follow_shows_history_and_survives_restart(meshd, build):
     meshctl, seen = [build.meshctl, *command(build)[1:]], f"{sandbox.SCRATCH}/followed"
 
     def events():
@@ -141,7 +141,7 @@ def test_the_log_is_followed_through_a_restart_and_has_what_came_before(meshd, b
     assert events() == ["started"] * 4
 
 
-def test_systemd_hears_of_the_start_and_the_end(meshd, build):
+def test_notifies_systemd_of_start_and_stop(meshd, build):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind("\0systemd")
         systemd.settimeout(30)
@@ -155,7 +155,7 @@ def test_systemd_hears_of_the_start_and_the_end(meshd, build):
         assert set(iter(lambda: systemd.recv(64), b"STOPPING=1\n")) <= {b"WATCHDOG=1\n"}
 
 
-def test_its_options(meshd, build):
+def test_command_line_options(meshd, build):
     def run(*options):
         done = sandbox.run(*command(build)[:3], *options, check=False)
         return done.returncode, done.stdout.split()[0]
@@ -165,7 +165,7 @@ def test_its_options(meshd, build):
     assert run("--net", "test2") == (1, f"{ETC}2/key")
 
 
-def test_without_any_valid_configuration_it_exits_for_good(meshd, build):
+def test_exits_with_status_2_without_valid_config(meshd, build):
     sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n")
     sandbox.run("rm", "-rf", f"{VAR}/last-valid")
     assert sandbox.run(*command(build), check=False).returncode == 2  # RestartPreventExitStatus

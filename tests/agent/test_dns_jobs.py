@@ -59,7 +59,7 @@ def look_up(job):
 # --- Whose mail it is ---
 
 
-def test_two_servers_that_agree_decide_and_no_cache_is_believed(net, look_up):
+def test_accepts_two_matching_servers_and_ignores_cache(net, look_up):
     """SPEC 8.4"""
     records = "@ MX 20 a\n@ MX 10 C\n@ MX 10 b"
     host(net, {ONE: records, TWO: records, THREE: MX})
@@ -80,7 +80,7 @@ def test_servers_that_disagree_need_a_third(net, look_up, other):
     assert look_up() == MX_RECORDS
 
 
-def test_one_server_decides_only_if_there_is_no_other(net, look_up):
+def test_single_answer_suffices_only_for_single_server_zone(net, look_up):
     host(net, {ONE: MX})
     assert look_up() == MX_RECORDS
     host(net, {ONE: MX, NOBODY: None})
@@ -126,30 +126,30 @@ def _asking(*question, rcode=dns.rcode.NOERROR):
         (failing("MX"), "SERVFAIL"),
     ],
 )
-def test_a_doubtful_response_is_no_answer(net, look_up, tamper, reason):
+def test_rejects_suspicious_response(net, look_up, tamper, reason):
     host(net, {ONE: MX})
     net.tamper[ONE], server = tamper, f"ns1.{DOMAIN}"
     assert look_up() == ("no-answer", f"{server}: {reason}" if reason.isupper() else failure(reason, server))
 
 
-def test_too_many_records_are_an_error_and_not_a_part(net, look_up):
+def test_oversized_mx_set_fails_instead_of_truncating(net, look_up):
     host(net, {ONE: "".join(f"@ MX {number} mail\n" for number in range(300))})
     assert look_up() == ("malformed", failure("bad-response", f"ns1.{DOMAIN}"))
 
 
-def test_a_domain_inside_a_zone_may_be_an_alias_or_not_exist(net, look_up):
+def test_domain_inside_a_zone_may_be_an_alias_or_not_exist(net, look_up):
     host(net, {ONE: "a.b CNAME c\nc CNAME d\nd MX 5 mail"})
     assert look_up(f"a.b.{DOMAIN}") == [(5, f"mail.{DOMAIN}")]
     assert (REGISTRY, "tcp", f"a.b.{DOMAIN}. NS") not in net.queries
     assert look_up(f"none.{DOMAIN}") == []
 
 
-def test_a_name_server_at_a_private_address_is_not_asked(net, look_up):
+def test_skips_name_server_with_private_address(net, look_up):
     host(net, {"127.0.0.1": MX})
     assert look_up() == ("no-answer", failure("private-address", f"ns1.{DOMAIN}"))
 
 
-def test_a_server_without_glue_is_found_from_its_own_parent(net, look_up):
+def test_resolves_glueless_name_server_authoritatively(net, look_up):
     net.register(f"luz NS ns.hoster\nluz NS bad_name.hoster\n{name_servers('hoster.example', NOBODY, ONE)}")
     net.zones = {
         **net.zones,
@@ -169,7 +169,7 @@ def test_glue_for_a_name_outside_the_parent_is_ignored(net, look_up):
     assert look_up(f"sub.{DOMAIN}") == ("no-answer", failure("no-address", "ns.other.example"))
 
 
-def test_a_referral_gives_no_vote_to_the_servers_of_another_zone(net, look_up):
+def test_ignores_other_zones_name_servers_in_referral(net, look_up):
     def add_server(response, is_tcp):
         response.authority.append(dns.rrset.from_text("other.example.", 1, "IN", "NS", "a.example."))
 
@@ -178,13 +178,13 @@ def test_a_referral_gives_no_vote_to_the_servers_of_another_zone(net, look_up):
     assert look_up() == MX_RECORDS
 
 
-def test_servers_that_refer_to_each_other_end_the_lookup(net, look_up):
+def test_referral_loop_terminates(net, look_up):
     net.register("luz NS ns.two\ntwo NS ns.luz")
     assert look_up() == ("no-answer", failure("no-address", "ns.two.example"))
     assert len(net.queries) < 30
 
 
-def test_a_zone_cannot_make_us_send_queries_without_end(net, look_up):
+def test_limits_queries_per_lookup(net, look_up):
     net.register(
         "".join(f"{a} NS n{i}.{b}\n" for a, b in (("luz", "two"), ("two", "luz")) for i in range(13))
     )
@@ -192,13 +192,13 @@ def test_a_zone_cannot_make_us_send_queries_without_end(net, look_up):
     assert len(net.queries) < 220  # a slow machine repeats some datagrams
 
 
-def test_a_lame_parent_is_named(net, look_up):
+def test_reports_lame_parent(net, look_up):
     net.tamper[REGISTRY] = without_authority
     assert look_up() == ("no-answer", failure("bad-referral", "example"))
     assert look_up("luz.nowhere") == ("no-answer", failure("no-name-servers", "nowhere"))
 
 
-def test_a_parent_that_answers_from_a_cache_is_not_believed(net, look_up):
+def test_rejects_cached_answer_from_parent(net, look_up):
     def add_answer(response, is_tcp):
         response.answer = response.authority
 
@@ -210,7 +210,7 @@ def test_a_parent_that_answers_from_a_cache_is_not_believed(net, look_up):
 @pytest.mark.parametrize(
     "text, sts", [('"v=STSv1"', "present"), ('"v=STSv2; id=1"', "absent"), ('"v=STS"', "absent")]
 )
-def test_mta_sts_is_looked_up_for_our_own_domains(net, job, text, sts):
+def test_looks_up_mta_sts_for_local_domains_only(net, job, text, sts):
     configure(domains=DOMAIN)
     host(net, {ONE: f"{MX}\n_mta-sts TXT {text}\n_mta-sts.sub TXT v=STSv1"})
     answers = job("mx-lookup", domains=[DOMAIN, f"sub.{DOMAIN}"])["answers"]
@@ -228,7 +228,7 @@ def test_mta_sts_is_looked_up_for_our_own_domains(net, job, text, sts):
         ([PUBLIC, OWN6], "", "", False),
     ],
 )
-def test_our_own_name_server_is_asked_at_loopback(net, job, addresses, more, domains, is_only_here):
+def test_queries_local_name_server_on_loopback(net, job, addresses, more, domains, is_only_here):
     configure(f"public_address {PUBLIC} {OWN6}", domains)
     host(net, dict.fromkeys(addresses, MX), parent=more)
     net.zones["127.0.0.1"] = net.zones[PUBLIC]
@@ -236,7 +236,7 @@ def test_our_own_name_server_is_asked_at_loopback(net, job, addresses, more, dom
     assert (records_of(answer), answer["is_served_only_here"]) == (MX_RECORDS, is_only_here)
 
 
-def test_behind_nat_our_own_name_server_is_asked_at_our_inner_address(net, job, look_up):
+def test_queries_local_name_server_on_internal_address_behind_nat(net, job, look_up):
     """Loopback may be a resolver's."""
     outer = "198.51.100.99"
     configure(f"public_address {outer}")
@@ -246,7 +246,7 @@ def test_behind_nat_our_own_name_server_is_asked_at_our_inner_address(net, job, 
     assert look_up() == MX_RECORDS
 
 
-def test_without_a_route_to_a_server_only_a_home_asks_the_resolver(net, look_up):
+def test_only_non_relay_falls_back_to_resolver_without_route(net, look_up):
     """SPEC 8.4"""
     host(net, {UNROUTED: MX})
     assert look_up() == MX_RECORDS
@@ -273,7 +273,7 @@ def set_hints():
     sandbox.write("/usr/share/dns/root.hints", HINTS)
 
 
-def test_the_root_is_asked_for_a_top_level_domain_and_the_resolver_is_not(net, look_up):
+def test_looks_up_tld_at_root_servers(net, look_up):
     """SPEC 8.4"""
     host(net, {ONE: MX})
     net.tamper[RESOLVER] = _as_resolved
@@ -283,14 +283,14 @@ def test_the_root_is_asked_for_a_top_level_domain_and_the_resolver_is_not(net, l
     assert (ROOT, "tcp", "example. NS") in net.queries
 
 
-def test_a_second_root_server_makes_up_for_a_dead_one(net, look_up, set_hints):
+def test_fails_over_to_second_root_server(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.tamper[RESOLVER] = _as_resolved
     set_hints(f"{HINTS}. 1 NS b.root.test.\nb.root.test. 1 A {NOBODY}\n")
     assert [look_up() for _ in range(6)] == [MX_RECORDS] * 6  # the first is chosen by lot
 
 
-def test_the_resolver_stands_in_if_two_root_servers_fail(net, look_up, set_hints):
+def test_falls_back_to_resolver_after_two_root_failures(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.tamper[ROOT] = failing("NS")
     set_hints("".join(f". 1 NS {n}.test.\n{n}.test. 1 A {ROOT}\n{n}.test. 1 AAAA {OWN6}\n" for n in "abc"))
@@ -303,13 +303,13 @@ def test_the_resolver_stands_in_if_two_root_servers_fail(net, look_up, set_hints
 
 
 @pytest.mark.parametrize("hints", ["", "no zone file\n"])
-def test_the_resolver_stands_in_without_root_hints(net, look_up, set_hints, hints):
+def test_falls_back_to_resolver_without_root_hints(net, look_up, set_hints, hints):
     host(net, {ONE: MX})
     set_hints(hints)
     assert look_up() == MX_RECORDS
 
 
-def test_a_home_without_ipv4_asks_the_root_over_ipv6(net, look_up, set_hints):
+def test_queries_root_over_ipv6_without_ipv4(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.zones[OWN6], net.tamper[RESOLVER] = net.zones[ROOT], _as_resolved
     set_hints(f". 1 NS a.test.\na.test. 1 A {UNROUTED}\na.test. 1 AAAA {OWN6}\n")
@@ -319,7 +319,7 @@ def test_a_home_without_ipv4_asks_the_root_over_ipv6(net, look_up, set_hints):
 # --- Resolvers ---
 
 
-def test_a_resolver_that_gives_only_errors_is_dead(net, job):
+def test_resolver_returning_only_errors_counts_as_down(net, job):
     """So does a stub whose upstream is dead. Without a pool, this job tests nothing else."""
     assert job("delegation", pools=[]) == {"pools": []}
     net.tamper[RESOLVER] = failing("SOA")
@@ -328,7 +328,7 @@ def test_a_resolver_that_gives_only_errors_is_dead(net, job):
     assert job("delegation", pools=[]) == failure("no-configured-resolver")
 
 
-def test_an_answer_that_a_stub_makes_up_for_the_root_proves_nothing(net, job):
+def test_synthesized_root_answer_does_not_verify_resolver(net, job):
     def tamper(response, is_tcp):
         response.answer, response.flags = [], response.flags | dns.flags.AA
         failing("A")(response, is_tcp)
@@ -359,7 +359,7 @@ def _with_authority(response, is_tcp):
     response.flags |= dns.flags.AA
 
 
-def test_what_the_resolver_has_from_the_hosts_file_is_asked_of_the_names_servers(net, job):
+def test_bypasses_resolver_answers_from_hosts_file(net, job):
     configure(f"public_address {UNROUTED}")
     host(
         net, {ONE: f'{MX}\n@ TXT "v=spf1 -all"\nmail A {UNROUTED}\nwww CNAME to\nto CNAME @\nloop CNAME loop'}
@@ -402,7 +402,7 @@ def test_without_a_resolver_the_job_fails_and_blames_no_domain(job, name, reques
     assert job(name, **request_) == failure("no-configured-resolver")
 
 
-def test_the_first_of_the_systems_resolvers_that_responds_is_used(net, job, look_up):
+def test_uses_first_responding_system_resolver(net, job, look_up):
     configure(resolvers=None)
     host(net, {ONE: MX})
     sandbox.write("/etc/resolv.conf", f"nameserver {NOBODY}\nnameserver {RESOLVER}\n")
@@ -414,7 +414,7 @@ def test_the_first_of_the_systems_resolvers_that_responds_is_used(net, job, look
     assert net.queries[-1] == ("127.0.0.1", "udp", f"{DOMAIN}. TXT")
 
 
-def test_forged_datagrams_are_skipped_and_a_truncated_one_is_asked_again_over_tcp(net, job):
+def test_skips_forged_datagrams_and_retries_truncated_over_tcp(net, job):
     def tamper(response, is_tcp):
         forged = dns.message.from_wire(response.to_wire())
         forged.id, forged.answer = response.id ^ 1, []
@@ -427,13 +427,13 @@ def test_forged_datagrams_are_skipped_and_a_truncated_one_is_asked_again_over_tc
     assert job("txt-lookup", domain=f"a.{DOMAIN}") == {"records": ["v=spf1 ~all?"]}
 
 
-def test_a_lost_datagram_is_sent_again(net, job):
+def test_lost_datagram_is_sent_again(net, job):
     net.zones["127.0.0.1"] = [Zone(POOL, "", serial=7)]
     net.tamper["127.0.0.1"] = lambda *_: [] if len(net.queries) == 1 else None
     assert job("soa-serial", zone=POOL) == {"soa_serial": 7}
 
 
-def test_only_the_mx_records_that_lead_here_are_found(net, job):
+def test_mx_here_returns_only_records_pointing_here(net, job):
     configure(f"public_address {UNROUTED}")
     records = f"@ MX 1 far\n@ MX 2 near\n@ MX 3 {MEMBER_NAME}.\n@ MX 4 lan\n@ MX 5 six\n@ MX 6 near"
     host(net, {ONE: f"{records}\nfar A {TWO}\nnear A {UNROUTED}\nlan A 127.0.0.1\nsix AAAA {OWN6}"})
@@ -448,7 +448,7 @@ def test_only_the_mx_records_that_lead_here_are_found(net, job):
     assert job("mx-here", domains=[DOMAIN])["answers"][0]["status"] == "no-answer"
 
 
-def test_a_host_name_gives_its_lowest_public_addresses(net, job):
+def test_host_lookup_returns_lowest_public_addresses(net, job):
     host(net, {ONE: f"a A {THREE}\na A 10.0.0.1\na A {TWO}\na AAAA {OWN6}\nlan A 10.0.0.1\nb AAAA {OWN6}"})
     assert job("host-lookup", domains=[f"b.{DOMAIN}"]) == {"address4": None, "address6": OWN6}
     assert job("host-lookup", domains=[f"lan.{DOMAIN}"]) == failure("private-address")
@@ -462,7 +462,7 @@ def test_a_host_name_gives_its_lowest_public_addresses(net, job):
     assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": ONE, "address6": None}
 
 
-def test_an_mx_host_whose_lookup_fails_may_still_point_here(net, job):
+def test_mx_host_whose_lookup_fails_may_still_point_here(net, job):
     configure(f"public_address {UNROUTED}")
     host(net, {ONE: f"{MX}\nmail A {UNROUTED}"})
     net.tamper[RESOLVER] = failing("A")

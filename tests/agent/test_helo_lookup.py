@@ -53,7 +53,7 @@ def look_up(build, job):
 
 
 @pytest.mark.parametrize("host, hosts", [(MAIL, ""), (MAIL.upper(), ""), ("mail", f"{MAIL} mail")])
-def test_the_machines_name_comes_first(net, look_up, host, hosts):
+def test_prefers_host_name(net, look_up, host, hosts):
     publish(net, f"mail A {ADDRESS}\nvps A {ADDRESS}", f"PTR {VPS}.")
     assert look_up(host, hosts, result={}) == MAIL
 
@@ -63,23 +63,23 @@ def test_the_machines_name_comes_first(net, look_up, host, hosts):
     ["debian", "localhost.localdomain", "vps1.local", "ip-10-0-0-1.ec2.internal"]
     + [f"{label}.{DOMAIN}" for label in ("none", "lan", "far", "a_b")],
 )
-def test_otherwise_the_name_of_the_address_is_taken(net, look_up, host):
+def test_falls_back_to_reverse_dns(net, look_up, host):
     publish(net, f"vps A {ADDRESS}\nlan A 10.0.0.1\nfar A {TWO}\na_b A {ADDRESS}", f"PTR {VPS.upper()}.")
     assert look_up(host) == VPS
 
 
-def test_a_reverse_name_may_be_an_alias(net, look_up):
+def test_reverse_name_may_be_an_alias(net, look_up):
     publish(net, f"vps A {ADDRESS}\n77 PTR vps", f"CNAME 77.{DOMAIN}.")
     assert look_up() == VPS
 
 
-def test_what_only_the_resolver_knows_does_not_count(net, look_up):
+def test_ignores_names_known_only_to_resolver(net, look_up):
     publish(net, f"vps A {ADDRESS}", f"PTR {VPS}.")
     net.cache = [Zone(MAIL, f"@ A {ADDRESS}"), Zone(f"{REVERSE}.arpa", "@ PTR mail.")]
     assert look_up(MAIL) == VPS
 
 
-def test_a_name_that_leads_here_beats_one_that_only_exists(net, look_up):
+def test_prefers_name_that_points_here(net, look_up):
     pool = f"{KEY16} A {TWO}\n"
     publish(net, f"vps A {TWO}", f"PTR {VPS}.", f"{pool}{HOST_LABEL} A {TWO}")
     assert look_up() == f"{KEY16}.{POOL}"
@@ -89,7 +89,7 @@ def test_a_name_that_leads_here_beats_one_that_only_exists(net, look_up):
     assert look_up(MAIL) == f"{HOST_LABEL}.{POOL}"
 
 
-def test_dynamic_dns_and_the_static_mx_give_names_too(net, look_up):
+def test_uses_dynamic_dns_or_static_mx_name(net, look_up):
     publish(net, f"dyn A {TWO}\n{KEY16} A {TWO}")
     configure(f"public_address dyn.{DOMAIN}")
     assert look_up() == f"dyn.{DOMAIN}"
@@ -100,7 +100,7 @@ def test_dynamic_dns_and_the_static_mx_give_names_too(net, look_up):
 
 
 @pytest.mark.parametrize("broken", [RESOLVER, REGISTRY, ONE, TWO])
-def test_a_name_stays_while_dns_fails_and_goes_when_it_is_deleted(net, look_up, broken):
+def test_keeps_name_during_dns_failure_and_drops_deleted_name(net, look_up, broken):
     publish(net, f"vps A {ADDRESS}", f"PTR {VPS}.")
     assert look_up() == VPS
     net.tamper[broken] = failing("A", "NS", "PTR", "SOA")
@@ -110,7 +110,7 @@ def test_a_name_stays_while_dns_fails_and_goes_when_it_is_deleted(net, look_up, 
     assert look_up(result=failure("no-address")) == f"[{ADDRESS}]"
 
 
-def test_the_setting_wins_and_the_last_resort_is_an_address(job):
+def test_setting_overrides_lookup_and_address_literal_is_fallback(job):
     sandbox.write(STORED, f"{VPS}\n")
     configure(f"helo_name {MAIL}")
     assert job("helo-name") == {"helo_name": MAIL}

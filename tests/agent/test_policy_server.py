@@ -46,7 +46,7 @@ def test_each_outbound_request_is_passed_on_with_its_own_attributes(ask, meshd):
     ]
 
 
-def test_a_recipient_waits_for_the_test_of_the_port(ask, meshd):
+def test_waits_for_port_25_test_before_answering(ask, meshd):
     meshd.answer_to("policy", *({"verdict": each} for each in ("testing", "testing", "port_blocked")))
     assert ask("outbound", "sender=a@luz.test") == ["DEFER this server's outgoing port 25 is blocked"]
 

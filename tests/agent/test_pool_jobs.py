@@ -37,7 +37,7 @@ def delegation(job):
     return lambda **query: job("delegation", pools=[{"pool": POOL, **query}])["pools"][0]
 
 
-def test_each_server_of_the_pool_is_asked_for_its_serial_and_our_name(net, delegation):
+def test_queries_each_pool_server_for_serial_and_member_name(net, delegation):
     """SPEC 10.1"""
     key, more = Key(), f"ns1.mx AAAA {OWN6}\nmx NS ns7.mx\nforged A {NOBODY}"
     servers = name_servers(POOL, ONE, TWO, THREE, NOBODY, OWN6, REGISTRY)
@@ -64,7 +64,7 @@ def test_each_server_of_the_pool_is_asked_for_its_serial_and_our_name(net, deleg
     assert not any(server["lacks_own_name"] for server in delegation()["servers"])
 
 
-def test_a_pool_is_undelegated_only_if_the_parent_says_so(net, delegation):
+def test_pool_is_undelegated_only_if_the_parent_says_so(net, delegation):
     host(net, {ONE: "", TWO: None}, "club.example")
     assert delegation()["status"] == "not-delegated"
     host(net, {ONE: "", TWO: name_servers(POOL, THREE)}, "club.example")
@@ -74,7 +74,7 @@ def test_a_pool_is_undelegated_only_if_the_parent_says_so(net, delegation):
 
 
 @pytest.mark.parametrize("server, asked_at", [(ONE, ONE), (PUBLIC, "127.0.0.1")])
-def test_a_parent_that_holds_the_pool_too_is_read_by_a_transfer(net, delegation, server, asked_at):
+def test_transfers_parent_zone_from_server_that_also_hosts_pool(net, delegation, server, asked_at):
     def in_parts(response, is_tcp):
         if dns.rdatatype.to_text(response.question[0].rdtype) != "AXFR":
             return None
@@ -96,14 +96,14 @@ def test_a_parent_that_holds_the_pool_too_is_read_by_a_transfer(net, delegation,
 
 
 @pytest.mark.parametrize("at_loopback, at_public", [(7, 9), (9, 7)])
-def test_the_secondarys_serial_is_the_higher_of_its_two_addresses(net, job, at_loopback, at_public):
+def test_uses_higher_serial_from_secondarys_two_addresses(net, job, at_loopback, at_public):
     configure(f"public_address {ONE}")
     assert job("soa-serial", zone=POOL) == {"soa_serial": 0}
     net.zones["127.0.0.1"], net.zones[ONE] = ([Zone(POOL, "", serial)] for serial in (at_loopback, at_public))
     assert job("soa-serial", zone=POOL) == {"soa_serial": 9}
 
 
-def test_a_new_serial_is_the_clock_or_above_ours_and_the_secondarys(net, job):
+def test_new_serial_is_current_time_or_exceeds_known_serials(net, job):
     """SPEC 10.6"""
     owner, target = (dns.name.from_text(name).to_wire() for name in (POOL, "ns.example"))
     records = (owner + struct.pack(">HHIH", dns.rdatatype.NS, 1, TTL_S, len(target)) + target).hex()
@@ -121,7 +121,7 @@ def test_a_new_serial_is_the_clock_or_above_ours_and_the_secondarys(net, job):
     assert [sign(serial)["serial"] - began_s for serial in (1, began_s + 6000)] == [5001, 6001]
 
 
-def test_scripts_learn_which_servers_lack_a_tlsa_pin(net, job):
+def test_tlsa_check_lists_servers_missing_pin(net, job):
     tlsa = "".join(
         f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
     )
@@ -145,7 +145,7 @@ def pool_dnssec(job):
     return run
 
 
-def test_the_pools_ds_records_are_validated(net, pool_dnssec):
+def test_pools_ds_records_are_validated(net, pool_dnssec):
     """SPEC 10.8"""
     ds = Key().ds("mx.example")
     parent = net.register(f"mx 700 NS ns.example.\nmx 500 DS {ds}", is_signed=True)
@@ -162,7 +162,7 @@ def test_the_pools_ds_records_are_validated(net, pool_dnssec):
     assert (found["status"], len(found["ds"])) == ("not-validated", 1) and "validation" in found["reason"]
 
 
-def test_no_ds_record_is_believed_only_from_a_parent_that_proves_it(net, pool_dnssec):
+def test_missing_ds_requires_signed_denial(net, pool_dnssec):
     assert pool_dnssec()["status"] == pool_dnssec(had_ds=True)["status"] == "parent-unsigned"
     parent = net.register("mx NS ns.example.", is_signed=True)
     assert [pool_dnssec()[field] for field in ("status", "ds")] == ["validated", []]
@@ -175,7 +175,7 @@ def test_no_ds_record_is_believed_only_from_a_parent_that_proves_it(net, pool_dn
     assert [pool_dnssec()[field] for field in ("status", "reason")] == ["unknown", "SERVFAIL"]
 
 
-def test_a_copy_of_the_pool_is_valid_only_if_one_key_signs_keys_and_denials(net, pool_dnssec):
+def test_pool_copy_is_valid_only_if_one_key_signs_keys_and_denials(net, pool_dnssec):
     """SPEC 10.9"""
     key, other = Key(), Key()
     zone = Zone("mx.example", f"@ DNSKEY {other.dnskey}", key=key)
@@ -223,6 +223,6 @@ def test_dane_needs_a_signed_mx_set_and_a_signed_tlsa_record(net, job):
         ]
 
 
-def test_a_lame_server_does_not_make_the_parent_unsigned(net, pool_dnssec):
+def test_lame_server_does_not_make_the_parent_unsigned(net, pool_dnssec):
     net.tamper[REGISTRY] = without_authority
     assert pool_dnssec()["status"] == "unknown"

@@ -95,7 +95,7 @@ def end(process):
 
 
 @pytest.mark.parametrize("endpoints", [WILDCARDS, (f"{IPV4}:25", f"{IPV6}:25")])
-def test_the_relay_gets_every_connection_while_the_port_is_shared(guard, serve, endpoints):
+def test_relay_gets_every_connection_while_the_port_is_shared(guard, serve, endpoints):
     serve("relay", "127.0.0.1:27", *WILDCARDS, "0.0.0.0:2587")
     other = serve("other", *endpoints, "127.0.0.1:25", "::1:25", "0.0.0.0:26")
     wait_for_log("loaded")
@@ -107,7 +107,7 @@ def test_the_relay_gets_every_connection_while_the_port_is_shared(guard, serve, 
     assert answering(IPV4) == {"relay"}
 
 
-def test_the_port_is_closed_while_the_relay_starts_or_restarts(guard, serve):
+def test_port_is_closed_while_the_relay_starts_or_restarts(guard, serve):
     serve("other", *WILDCARDS)
     for _ in range(2):
         wait_for_log("waiting for the relay")
@@ -119,7 +119,7 @@ def test_the_port_is_closed_while_the_relay_starts_or_restarts(guard, serve):
     assert "removed" not in sandbox.read(LOG)
 
 
-def test_the_other_server_gets_the_port_if_the_relay_stays_down(guard, serve):
+def test_other_server_gets_the_port_if_the_relay_stays_down(guard, serve):
     other = serve("other", *WILDCARDS)
     relay = serve("relay", *WILDCARDS)
     serve("third", *WILDCARDS)
@@ -133,7 +133,7 @@ def test_the_other_server_gets_the_port_if_the_relay_stays_down(guard, serve):
     assert answering(IPV4) == {"relay"}
 
 
-def test_the_filter_ends_with_the_guard(guard, serve):
+def test_filter_is_removed_when_guard_exits(guard, serve):
     serve("relay", *WILDCARDS)
     serve("other", *WILDCARDS)
     wait_for_log("loaded")
@@ -141,7 +141,7 @@ def test_the_filter_ends_with_the_guard(guard, serve):
     wait_until("both servers answer", lambda: answering(IPV4) == {"relay", "other"})
 
 
-def test_the_filter_follows_a_new_master(guard, serve):
+def test_filter_follows_a_new_master(guard, serve):
     serve("other", f"{IPV4}:25")
     old = serve("relay", *WILDCARDS)
     wait_for_log("loaded")
@@ -151,7 +151,7 @@ def test_the_filter_follows_a_new_master(guard, serve):
     assert "removed" not in sandbox.read(LOG)
 
 
-def test_a_relay_without_port_25_gets_its_connections_too(guard, serve):
+def test_redirects_to_relay_that_could_not_bind_port_25(guard, serve):
     serve("other", *WILDCARDS)
     serve("relay", "0.0.0.0:2587", "127.0.0.1:27")
     sandbox.write(f"{QUEUE}/port-taken", "")
@@ -162,7 +162,7 @@ def test_a_relay_without_port_25_gets_its_connections_too(guard, serve):
     wait_until("the relay has IPv6 too", lambda: answering(IPV6) == {"relay"})
 
 
-def test_without_its_privileges_the_guard_says_so(build, start, serve):
+def test_guard_logs_missing_privileges(build, start, serve):
     serve("relay", *WILDCARDS)
     serve("other", *WILDCARDS)
     argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--guard-port")

@@ -41,7 +41,7 @@ def look_up(net, job):
         "+all",
     ],
 )
-def test_a_record_that_lists_the_exit_stays(look_up, terms):
+def test_suggests_no_change_if_record_lists_exit(look_up, terms):
     found = look_up(f"v=spf1 {terms}", "v=spf10 -all", "site-verification")
     assert found["senders"][0]["is_listed"] and found["wanted"] == ""
     assert found["has_record"] and found["ttl_s"] == 77
@@ -62,13 +62,13 @@ def test_a_record_that_lists_the_exit_stays(look_up, terms):
         " ".join(f"mx:{number}.{DOMAIN}" for number in range(10)) + f" a:vps.{DOMAIN}",
     ],
 )
-def test_another_gets_the_exit_first_and_keeps_the_rest(look_up, terms):
+def test_prepends_unlisted_exit_to_existing_record(look_up, terms):
     found = look_up(f"v=spf1 {terms}")
     assert not found["senders"][0].get("is_listed")
     assert found["wanted"] == f"v=spf1 ip4:{EXIT} {terms}"
 
 
-def test_a_domain_without_a_record_gets_one_that_refuses_nobody(look_up):
+def test_suggests_softfail_record_if_none_exists(look_up):
     found = look_up(senders=[{"address": EXIT}, {"address": EXIT6}])
     assert not found["has_record"] and found["wanted"] == f"v=spf1 ip4:{EXIT} ip6:{EXIT6} ~all"
 
@@ -80,7 +80,7 @@ def test_reports_whether_the_record_relies_on_the_mx(look_up, term, uses_mx):
     assert look_up(f"v=spf1 {term} -all", senders=()).get("uses_mx", False) == uses_mx
 
 
-def test_two_records_become_one(look_up):
+def test_merges_duplicate_records(look_up):
     found = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")
     wanted = found["wanted"].split()
     assert found["has_duplicate"]
@@ -92,13 +92,13 @@ def test_two_records_become_one(look_up):
     "include, term",
     [(f"yes.{DOMAIN}", f"include:yes.{DOMAIN}"), (f"_spf.none.{DOMAIN}", f"ip4:{EXIT}"), ("", f"ip4:{EXIT}")],
 )
-def test_a_pool_that_lists_a_dynamic_address_stands_for_it(look_up, include, term):
+def test_suggests_pool_include_for_dynamic_address(look_up, include, term):
     senders = [{"address": EXIT, "is_dynamic": True}, {"address": "203.0.113.9"}, {"address": "203.0.113.8"}]
     found = look_up("v=spf1 ip4:203.0.113.9 -all", senders=senders, include=include)
     assert found["wanted"] == f"v=spf1 {term} ip4:203.0.113.8 ip4:203.0.113.9 -all"
 
 
-def test_a_failed_address_lookup_does_not_mean_unlisted(net, look_up):
+def test_failed_address_lookup_does_not_mean_unlisted(net, look_up):
     net.tamper[RESOLVER] = failing("A")
     assert look_up(f"v=spf1 a:vps.{DOMAIN} -all") == "SERVFAIL\n"
 
@@ -111,7 +111,7 @@ def test_a_failed_address_lookup_does_not_mean_unlisted(net, look_up):
         (f"-ip4:{EXIT} ip4:{EXIT}/24 ip4:203.0.113.7 a:vps.{DOMAIN}", False),
     ],
 )
-def test_a_former_exit_is_found_by_its_address_and_never_added(look_up, terms, is_listed):
+def test_former_exit_is_found_by_its_address_and_never_added(look_up, terms, is_listed):
     found = look_up(f"v=spf1 {terms}", senders=[{"address": EXIT, "is_former": True}, {"address": EXIT6}])
     assert found["senders"][0].get("is_listed", False) == is_listed
     assert found["wanted"] == f"v=spf1 ip6:{EXIT6} {terms}"

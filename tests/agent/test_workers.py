@@ -19,7 +19,7 @@ wait
 """
 
 
-def test_a_killed_worker_leaves_no_driver_behind(build):
+def test_killed_worker_leaves_no_driver_behind(build):
     settings = "name ana\nvpn_address 10.66.0.1\nmta other\n"
     files = {"meshd.conf": settings, "friends": "", "domains": "ana.test\n", "blocked": "", "key": "01" * 32}
     for name, text in files.items():

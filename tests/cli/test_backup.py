@@ -56,7 +56,7 @@ def test_backup_fails_on_a_broken_link(server, archive):
 
 
 @pytest.mark.parametrize("name", ["key", "friends"])
-def test_backup_names_a_file_that_restore_would_reject(server, archive, name):
+def test_backup_reports_file_that_restore_would_reject(server, archive, name):
     (server.etc / name).write_text("nonsense\n")
     assert str(server.etc / name) in server.fails("backup", archive)
     assert not archive.exists()
@@ -78,7 +78,7 @@ def test_restore_warns_about_a_broken_link_in_an_old_backup(server, archive, new
 
 @pytest.mark.parametrize("directory", ["tinc", "meshd"])
 @pytest.mark.parametrize("failure", ["exit 2", "kill -KILL $PPID"])
-def test_a_failed_restore_can_be_repeated(server, archive, new, monkeypatch, directory, failure):
+def test_failed_restore_can_be_repeated(server, archive, new, monkeypatch, directory, failure):
     """A full disk or a power failure leaves empty files."""
     server.ok("backup", archive)
     truncate = f"find {new.prefix} -type f -exec truncate -s 0 {{}} +"
@@ -116,7 +116,7 @@ def test_restore_shows_the_backup_and_asks_first(server, archive, new, line, key
     assert new.etc.exists() == is_restored
 
 
-def test_a_backup_of_version_1_is_dated_by_its_files(server, archive, new):
+def test_version_1_backup_is_dated_by_file_times(server, archive, new):
     for path in server.etc.iterdir():
         os.utime(path, (0, 1_500_000_000))
     subprocess.run(["tar", "-C", server.prefix, "-cf", archive, "etc"], check=True)
@@ -125,7 +125,7 @@ def test_a_backup_of_version_1_is_dated_by_its_files(server, archive, new):
     assert "out of date" in new.ok("domain", "add", "luz.example")
 
 
-def test_a_command_that_outdates_a_backup_says_so(server, archive):
+def test_warns_when_change_outdates_backup(server, archive):
     assert "out of date" not in server.ok("domain", "add", "luz.example")
     assert "out of date" not in server.ok("backup", archive) + server.ok("config", "get", "name")
     for line in ("domain add tienda.example", "config set alert_to luz@other.example"):

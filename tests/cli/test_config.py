@@ -16,7 +16,7 @@ def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     assert "is not set" in server.ok("config", "get", "alert_to")
 
 
-def test_the_quota_of_one_friend_leaves_the_others_alone(server, key_line_of):
+def test_friend_quota_preserves_default_quota(server, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     for value in ("500 50", "100 10 ana", "200 20 ana"):
         server.ok("config", "set", "queue_quota", *value.split())
@@ -24,7 +24,7 @@ def test_the_quota_of_one_friend_leaves_the_others_alone(server, key_line_of):
 
 
 @pytest.mark.parametrize("verb", ["set", "add"])
-def test_the_general_quota_leaves_that_of_a_friend_alone(server, key_line_of, verb):
+def test_default_quota_preserves_friend_quota(server, key_line_of, verb):
     server.ok("friend", "add", key_line_of("ana"))
     server.ok("config", "set", "queue_quota", "100", "10", "ana")
     server.ok("config", verb, "queue_quota", "100", "10")
@@ -62,24 +62,24 @@ def test_set_does_not_replace_several_lines(server):
         (["unset", "pool", "mx.a.example"], "has no line"),
     ],
 )
-def test_an_invalid_change_is_refused(server, arguments, message):
+def test_invalid_change_is_refused(server, arguments, message):
     assert message in server.refuses("config", *arguments)
 
 
-def test_set_mends_a_file_that_has_an_error(server):
+def test_set_repairs_invalid_file(server):
     server.append("meshd.conf", "language klingon\n")
     assert "line" in server.fails("config", "set", "port", "10656")
     server.ok("config", "set", "language", "en")
     server.ok("key")
 
 
-def test_a_role_points_to_its_setup(server):
+def test_enabling_relay_suggests_setup(server):
     server.ok("config", "set", "public_address", "203.0.113.21")
     assert "meshctl setup relay" in server.ok("config", "set", "relay", "yes")
     assert "setup" not in server.ok("config", "set", "relay", "no")
 
 
-def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
+def test_relay_cannot_add_domain_until_mail_server_leaves_port_25(server):
     server.ok("config", "set", "public_address", "203.0.113.21")
     server.ok("config", "set", "relay", "yes")
     assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")
@@ -88,7 +88,7 @@ def test_a_relay_claims_no_domain_before_its_home_has_another_port(server):
     assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")
 
 
-def test_a_home_takes_three_pins(server):
+def test_home_accepts_up_to_three_pins(server):
     home = ["home", "172.22.1.253", "25", *["pin", "ab" * 32] * 3]
     server.ok("config", "set", *home, "proxy", "container")
     server.refuses("config", "set", *home, "pin", "ab" * 32)
@@ -96,7 +96,7 @@ def test_a_home_takes_three_pins(server):
     assert server.ok("setup", "--dry-run", *home, "proxy", "container").endswith(" proxy container\n")
 
 
-def test_a_public_address_replaces_that_of_its_family_and_a_name_both(server):
+def test_public_address_replaces_same_family_and_host_name_replaces_both(server):
     server.append("meshd.conf", "public_address 203.0.113.21\npublic_address 2620:fe::9\n")
     server.ok("config", "set", "public_address", "203.0.113.22")
     assert sorted(server.ok("config", "get", "public_address").split()) == ["203.0.113.22", "2620:fe::9"]

@@ -10,20 +10,20 @@ NOBODY = 65534
 needs_root = pytest.mark.sandbox(seconds=1)  # for a second user, which `namespaces` does not give
 
 
-def test_comments_and_blank_lines_stay(server):
+def test_preserves_comments_and_blank_lines(server):
     text = "# mine\nluz.example   # the house\n\n"
     server.append("domains", text)
     server.ok("domain", "add", "tienda.example")
     assert (server.etc / "domains").read_text().endswith(text + "tienda.example\n")
 
 
-def test_a_comment_may_touch_the_entry(server):
+def test_comment_needs_no_leading_space(server):
     server.append("domains", "luz.example# the house\n")
     server.ok("domain", "remove", "luz.example")
     assert server.read("domains") == ""
 
 
-def test_an_invalid_file_is_reported_and_left_alone(server):
+def test_invalid_file_is_reported_and_left_alone(server):
     server.append("meshd.conf", "realy yes\n")
     before = server.snapshot()
     output = server.fails("domain", "add", "luz.example")
@@ -31,7 +31,7 @@ def test_an_invalid_file_is_reported_and_left_alone(server):
     assert server.snapshot() == before
 
 
-def test_a_missing_file_is_an_error(server):
+def test_missing_file_is_an_error(server):
     (server.etc / "blocked").unlink()
     assert f"touch {server.etc}/blocked" in server.fails("domain", "add", "luz.example")
 
@@ -52,13 +52,13 @@ def test_no_symbolic_link_is_followed(server, key_line_of):
     assert target.read_text() == "precious\n"
 
 
-def test_a_directory_that_others_can_write_to_is_refused(server):
+def test_directory_that_others_can_write_to_is_refused(server):
     server.etc.chmod(0o775)
     assert "chmod 755" in server.fails("domain", "add", "luz.example")
 
 
 @needs_root
-def test_owner_and_mode_stay(server):
+def test_preserves_group_and_mode(server):
     path = server.etc / "domains"
     path.chmod(0o640)
     os.chown(path, 0, 42)
@@ -70,7 +70,7 @@ def test_owner_and_mode_stay(server):
 @pytest.mark.parametrize(
     "command", ["domain add luz.example", "key", "drain", "backup x", "--prefix= --net=x init"]
 )
-def test_another_user_is_asked_to_be_root(server, command):
+def test_requires_root(server, command):
     server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 26\n")
     server.prefix.chmod(0o755)
     before = server.snapshot()

@@ -11,7 +11,7 @@ from tests.cli.server import EXIT_NO_DAEMON
 @pytest.mark.parametrize(
     "command", ["status", "why luz.example", "check", "members", "route", "queue", "log", "metrics"]
 )
-def test_a_query_without_meshd_names_its_unit(server, command):
+def test_query_without_meshd_suggests_restart(server, command):
     assert "service restart meshd" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
 
 
@@ -21,21 +21,21 @@ def test_watch_keeps_running_without_meshd(server):
         subprocess.run(command, capture_output=True, timeout=2.5, check=False)
 
 
-def test_an_empty_reply_counts_as_no_meshd(server, daemon):
+def test_empty_reply_counts_as_no_meshd(server, daemon):
     server.fails("status", status=EXIT_NO_DAEMON)
 
 
-def test_the_request_is_one_line_of_json(server, daemon):
+def test_request_is_one_line_of_json(server, daemon):
     daemon.reply = b'{"result": []}\n'
     server.ok("log", "a\tb\nc")
     assert daemon.requests == ['{"command":"log","arguments":["a\\tb\\nc"]}\n']
 
 
-def test_a_reply_cannot_control_the_terminal(server, daemon):
+def test_reply_cannot_control_the_terminal(server, daemon):
     daemon.reply = rb'{"result": [{"line": "\u001b]0;x\u0007 \u009b31m \u007f\r"}]}'
     assert server.ok("log").endswith(" ?]0;x? ?31m ??\n")
 
 
-def test_an_error_reply_fails_the_command(server, daemon):
+def test_error_reply_fails_the_command(server, daemon):
     daemon.reply = b'{"error": {"code": "unknown_domain"}}\n'
     assert "no member has added the domain luz.example" in server.refuses("why", "luz.example")

@@ -34,7 +34,7 @@ def codes(result):
     return [each["code"] for each in result[1]]
 
 
-def test_a_silent_check_has_passed(server, doctor):
+def test_check_without_output_passes(server, doctor):
     assert doctor("needs=sh; run_check() { :; }") == (OK, [])
     assert "found no problems" in server.ok("doctor")
 
@@ -50,13 +50,13 @@ def test_a_silent_check_has_passed(server, doctor):
         ('run_check() { not_run_because "no bus" "No %s." clock; }', 'No clock. The error was: "no bus"'),
     ],
 )
-def test_a_check_without_an_answer_is_reported(server, doctor, code, text):
+def test_reports_incomplete_check(server, doctor, code, text):
     status, (finding,) = doctor(code)
     assert (status, finding["code"]) == (WARNING, NOT_RUN) and text in finding["text"]
     assert "found no problems" not in server.fails("doctor", status=WARNING)
 
 
-def test_what_has_failed_comes_before_what_has_not_run(doctor):
+def test_lists_failures_before_skipped_checks(doctor):
     assert codes(doctor('run_check() { not_run "None."; fact ntp_off; }')) == ["ntp_off", NOT_RUN]
 
 
@@ -72,7 +72,7 @@ def test_what_has_failed_comes_before_what_has_not_run(doctor):
         ("62-mta-sts", """domains=luz.example; mx_of() { echo '{"status": "ok", "sts": "unknown"}'; }"""),
     ],
 )
-def test_a_tool_that_fails_is_no_pass(doctor, check, code):
+def test_tool_failure_is_reported_as_not_run(doctor, check, code):
     assert codes(doctor(code, check)) == [NOT_RUN]
 
 
@@ -84,7 +84,7 @@ def spf_check(addresses="public4=203.0.113.21 public6=''", old_mx=False, **resul
         meshd_job() {{ cat >/dev/null; {lookup}; }}"""
 
 
-def test_an_spf_record_that_relies_on_mx_needs_our_unlisted_addresses(doctor):
+def test_suggests_unlisted_addresses_for_spf_record_using_mx(doctor):
     senders = [{"address": "203.0.113.21", "is_listed": True}, {"address": "2001:db8::21"}]
     _, (finding,) = doctor(spf_check(uses_mx=True, senders=senders), "60-spf")
     assert finding["remedy"].endswith("after v=spf1:\n  ip6:2001:db8::21")

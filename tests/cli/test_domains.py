@@ -4,7 +4,7 @@
 import pytest
 
 
-def test_a_domain_is_normalised_claimed_once_and_released(server):
+def test_normalizes_deduplicates_and_removes_domains(server):
     server.ok("domain", "add", "Luz.Example.", "tienda.example")
     server.ok("domain", "add", "luz.example")
     assert server.read("domains") == "luz.example\ntienda.example\n"
@@ -28,22 +28,22 @@ def test_a_domain_is_normalised_claimed_once_and_released(server):
         pytest.param("x" * 300 + ".example", "longer than 253", id="long"),
     ],
 )
-def test_one_invalid_domain_cancels_the_whole_claim(server, domain, reason):
+def test_one_invalid_domain_aborts_whole_add(server, domain, reason):
     assert reason in server.refuses("domain", "add", "--", "good.example", domain)
     assert server.read("domains") == ""
 
 
-def test_the_pool_cannot_be_claimed(server):
+def test_pool_cannot_be_added_as_domain(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
     assert "cannot have mailboxes" in server.refuses("domain", "add", "mx.libre.example")
     assert server.read("domains") == ""
 
 
-def test_a_route_needs_a_friend(server):
+def test_route_needs_a_friend(server):
     assert "no friend named rosa" in server.refuses("route", "add", "rosa.example", "rosa")
 
 
-def test_routes_and_own_domains_never_replace_each_other(server, key_line_of):
+def test_routes_and_local_domains_never_replace_each_other(server, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     server.ok("friend", "add", key_line_of("rosa", "10.66.0.12"))
     server.ok("domain", "add", "luz.example")

@@ -27,24 +27,24 @@ def answer(**fields):
         ({}, UNKNOWN),
     ],
 )
-def test_the_state_decides(server, daemon, command, fields, expected):
+def test_exit_status_reflects_state(server, daemon, command, fields, expected):
     daemon.reply = answer(**fields)
     assert server.run(*command.split())[0] == expected
 
 
 @pytest.mark.parametrize("state, expected", [("verified", OK), ("untested", WARNING), ("broken", CRITICAL)])
-def test_a_check_of_one_domain_has_its_state(server, daemon, state, expected):
+def test_domain_check_exits_with_domain_state(server, daemon, state, expected):
     daemon.reply = answer(state="failing", own={"state": state})
     assert server.run("check", "luz.example")[0] == expected
 
 
 @pytest.mark.parametrize("command", ["status --no", "status -x", "check a b", "check a..b", "doctor --no"])
-def test_a_bad_argument_is_unknown(server, daemon, command):
+def test_bad_argument_exits_unknown(server, daemon, command):
     daemon.reply = answer(state="mail_arrives")
     assert server.run(*command.split())[0] == UNKNOWN
 
 
-def test_a_doctor_that_cannot_run_is_unknown(server):
+def test_failed_doctor_script_exits_unknown(server):
     server.stub_script("doctor.sh", "exit 1")
     assert server.run("doctor")[0] == UNKNOWN
 

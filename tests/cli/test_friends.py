@@ -52,13 +52,13 @@ def test_consent_changes_only_on_request(server, key_line_of):
     server.refuses("friend", "allow", "rosa")
 
 
-def test_a_key_line_may_be_wrapped_and_quoted(server, key_line_of):
+def test_key_line_may_be_wrapped_and_quoted(server, key_line_of):
     line = key_line_of("ana")
     server.ok("friend", "add", stdin=f"> {line[:50]}\n> {line[50:]}\n")
     assert server.read("friends") == friends_entry(line)
 
 
-def test_a_truncated_key_is_named(server, key_line_of):
+def test_reports_truncated_key(server, key_line_of):
     magic, name, key, *rest = key_line_of("ana").split()
     assert "KEY: it is truncated" in server.refuses("friend", "add", magic, name, key[:-1], *rest)
 
@@ -85,7 +85,7 @@ def test_a_truncated_key_is_named(server, key_line_of):
         "{own_line}",
     ],
 )
-def test_a_hostile_key_line_changes_nothing(server, key_line_of, template):
+def test_hostile_key_line_changes_nothing(server, key_line_of, template):
     line, before = key_line_of("ana"), server.snapshot()
     hostile = template.format(line=line, key=line.split()[2], own_line=server.key_line())
     output = server.run("friend", "add", hostile)[1] + server.refuses("friend", "add", stdin=hostile + "\n")
@@ -148,7 +148,7 @@ def test_block_takes_a_key_or_its_prefix(server, key_line_of):
         "On Monday, Ana wrote:\n> {capital}.\n> \n> Ana",
     ],
 )
-def test_a_key_line_is_found_in_a_chat(server, key_line_of, template):
+def test_extracts_key_line_from_chat_text(server, key_line_of, template):
     line = key_line_of("ana")
     text = template.format(line=line, unbreakable=line.replace(" ", "\u00a0"), capital="C" + line[1:])
     server.ok("friend", "add", stdin=text + "\n")
@@ -156,7 +156,7 @@ def test_a_key_line_is_found_in_a_chat(server, key_line_of, template):
     assert server.read("friends").split() == line.split()[1:5]
 
 
-def test_remove_says_what_else_goes(server, key_line_of):
+def test_remove_lists_deleted_routes_and_settings(server, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     server.ok("route", "add", "lan.example", "ana")
     server.ok("config", "add", "queue_quota", "100", "10", "ana")
@@ -168,7 +168,7 @@ def test_remove_says_what_else_goes(server, key_line_of):
 
 
 @pytest.mark.parametrize("verb", ["remove", "deny"])
-def test_what_depends_on_a_friend_is_said(server, daemon, key_line_of, verb):
+def test_warns_about_dependencies_on_friend(server, daemon, key_line_of, verb):
     """SPEC 7.6"""
     line = key_line_of("ana")
     server.ok("friend", "add", "--allow", line)
@@ -188,7 +188,7 @@ def test_what_depends_on_a_friend_is_said(server, daemon, key_line_of, verb):
     assert "first add another relay's address" in " ".join(server.ok("friend", verb, "ana").split())
 
 
-def test_a_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line_of):
+def test_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line_of):
     line = key_line_of("ana")
     server.ok("friend", "add", line)
     server.ok("friend", "remove", "ana")
@@ -200,7 +200,7 @@ def test_a_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line
     assert server.read("friends") == "" and f"{line.split()[2]} ana " in server.read("blocked")
 
 
-def test_lines_go_that_no_mail_needs(server, daemon, key_line_of):
+def test_prunes_former_friends_that_are_no_longer_needed(server, daemon, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     server.append("friends", f"eva {key_line_of('eva').split()[2]} 10.66.0.99 10655 removed 2020-01-02\n")
     assert "eva" not in server.ok("friend", "list")
@@ -209,7 +209,7 @@ def test_lines_go_that_no_mail_needs(server, daemon, key_line_of):
     assert server.read("friends") == ""
 
 
-def test_a_second_block_keeps_the_date_and_the_release(server, key_line_of):
+def test_second_block_keeps_the_date_and_the_release(server, key_line_of):
     key = key_line_of("ana").split()[2]
     server.append("blocked", f"{key} ana 2026-01-02 released\n")
     server.ok("block", key)

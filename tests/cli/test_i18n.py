@@ -27,18 +27,18 @@ def test_spanish_is_utf8(blank):
 
 
 @pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Prueba con:"), ("en", SPANISH, "Try:")])
-def test_the_setting_overrides_lang(server, setting, lang, prefix):
+def test_setting_overrides_lang(server, setting, lang, prefix):
     server.append("meshd.conf", f"language {setting}\n")
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
 @pytest.mark.parametrize("command", ["--help", "why --help", "trace"])
-def test_the_setting_holds_for_help_and_usage_errors(server, command):
+def test_language_setting_applies_to_help_and_usage_errors(server, command):
     server.append("meshd.conf", "language es\n")
     assert "uso: meshctl" in server.run(*command.split())[1]
 
 
-def test_a_setup_script_keeps_the_language_of_meshctl(server):
+def test_setup_script_inherits_language(server):
     server.stub_script("setup/publisher.sh", 'info "No changes are needed."\n')
     script = server.ok("setup", "publisher", "--print", lang=SPANISH)
     done = subprocess.run(
@@ -47,7 +47,7 @@ def test_a_setup_script_keeps_the_language_of_meshctl(server):
     assert done.stdout == "No hace falta ningún cambio.\n"
 
 
-def test_a_shell_message_may_be_continued_on_an_indented_line(blank):
+def test_shell_message_may_be_continued_on_an_indented_line(blank):
     assert (
         run_lib(blank, 'info "No changes are \\\n\t\tneeded."', SPANISH) == "No hace falta ningún cambio.\n"
     )
@@ -58,5 +58,5 @@ def test_shell_arguments_are_neither_formats_nor_terminal_codes(blank):
 
 
 @pytest.mark.parametrize("removal", ["MESHD_LOCALEDIR=/nonexistent", "env() { return 127; }"])
-def test_the_shell_falls_back_to_english_without_the_package(blank, removal):
+def test_shell_falls_back_to_english_without_the_package(blank, removal):
     assert run_lib(blank, f'{removal}\ninfo "No changes are needed."', SPANISH) == "No changes are needed.\n"

@@ -31,7 +31,7 @@ def test_init_creates_all_files_and_protects_the_key(blank):
 
 
 @pytest.mark.parametrize("umask", [0o000, 0o077])
-def test_the_modes_of_the_files_do_not_depend_on_roots_umask(blank, umask):
+def test_file_modes_ignore_umask(blank, umask):
     usual = os.umask(umask)
     try:
         blank.init()
@@ -50,7 +50,7 @@ def test_init_keeps_each_value_of_a_repeatable_setting(blank, setting, values):
     assert blank.ok("config", "get", setting).split() == values
 
 
-def test_an_invitation_gives_the_pool_and_the_first_friend(blank, key_line_of):
+def test_invitation_sets_pool_and_first_friend(blank, key_line_of):
     *fields, _ = key_line_of("ana").split()
     output = blank.init("--allow", *fields, "mx.libre.example")
     assert "pool mx.libre.example" in " ".join(blank.read("meshd.conf").split())
@@ -59,7 +59,7 @@ def test_an_invitation_gives_the_pool_and_the_first_friend(blank, key_line_of):
     assert blank.key_line().endswith(" mx.libre.example") and blank.key_line() in output
 
 
-def test_an_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_of):
+def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_of):
     *fields, _ = key_line_of("ana").split()
     keyboard, terminal = pty.openpty()
     os.write(keyboard, b"luz\n10.66.0.21\n8.8.8.8\ny\n")
@@ -90,7 +90,7 @@ def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
 
 
 @pytest.mark.parametrize("rest", ["", "eva\n10.66.0.66\n\ny\n", "(\n" * 9000 + "eva\n", "eva"], ids=len)
-def test_init_asks_for_the_key_line_and_the_rest_of_the_paste_answers_nothing(blank, key_line_of, rest):
+def test_init_discards_text_pasted_after_key_line(blank, key_line_of, rest):
     """SPEC 12.2"""
     *fields, _ = key_line_of("ana").split()
     with init_at_a_terminal(blank) as terminal:
@@ -112,7 +112,7 @@ def test_init_creates_nothing_after_a_damaged_key_line(blank):
     assert not blank.etc.exists()
 
 
-def test_init_creates_a_tls_key_and_adds_only_a_missing_one(server):
+def test_init_creates_tls_key_only_if_missing(server):
     key, pem = server.read("key"), server.etc / "tls.pem"
     ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(pem)
     assert stat.S_IMODE(pem.stat().st_mode) == 0o640
@@ -159,20 +159,20 @@ def test_other_commands_point_to_init(blank, command):
     assert "meshctl init" in blank.fails(*command.split(), status=3 if command in ("status", "doctor") else 1)
 
 
-def test_one_of_several_nets_must_be_chosen(server):
+def test_multiple_networks_require_net_option(server):
     server.ok("--net", "otra", "init", "--yes", "--name", "luz", "--vpn-address", "10.67.0.21")
     assert "choose one of: libre otra" in server.refuses("key")
     assert "10.67.0.21" in server.ok("key", "--net=otra")
 
 
-def test_a_damaged_or_missing_key_is_reported(server):
+def test_damaged_or_missing_key_is_reported(server):
     (server.etc / "key").write_text("0123\n")
     assert "is not a valid key" in server.fails("key")
     (server.etc / "key").unlink()
     assert "key is missing" in server.fails("key")
 
 
-def test_a_backup_restores_the_member(server, build):
+def test_backup_restores_the_member(server, build):
     archive = server.prefix / "backup.tar"
     assert "secret key" in server.ok("backup", archive)
     assert stat.S_IMODE(archive.stat().st_mode) == 0o600
@@ -185,7 +185,7 @@ def test_a_backup_restores_the_member(server, build):
     assert "is already set up" in restored.refuses("restore", archive)
 
 
-def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
+def test_rejects_backup_truncated_between_files(server, build):
     archive, new = server.prefix / "backup.tar", Server(build, server.prefix / "new")
     new.prefix.mkdir()
     server.ok("backup", archive)
@@ -196,7 +196,7 @@ def test_a_backup_that_is_cut_between_two_files_restores_nothing(server, build):
 
 
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGHUP])
-def test_an_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch, ending):
+def test_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch, ending):
     """The first tar unpacks into the private directory. This one notes where that is, and interrupts."""
     archive, tar, new = (
         server.prefix / "backup.tar",
@@ -216,7 +216,7 @@ def test_an_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch
     assert status == -ending and not os.path.exists(os.path.dirname(unpacked))
 
 
-def test_a_backup_goes_through_a_pipe(server, build):
+def test_backup_goes_through_a_pipe(server, build):
     new = Server(build, server.prefix / "new")
     new.prefix.mkdir()
     line = f'"$0" --prefix {server.prefix} backup - | "$0" --prefix {new.prefix} restore -'
@@ -228,12 +228,12 @@ def test_a_backup_goes_through_a_pipe(server, build):
 
 
 @pytest.mark.parametrize("command", ["backup -", "restore -", "rescue - Maildir"])
-def test_a_terminal_is_no_pipe(server, command):
+def test_dash_argument_rejects_terminal(server, command):
     with Terminal([server.meshctl, "--prefix", server.prefix, *command.split()]) as terminal:
         terminal.read_until("not a terminal")
 
 
-def test_rescue_says_why_a_backup_is_of_no_use(server, build):
+def test_rescue_explains_unusable_backup(server, build):
     archive, laptop = server.prefix / "backup.tar", Server(build, server.prefix / "laptop")
     laptop.prefix.mkdir()
     server.ok("backup", archive)
@@ -250,7 +250,7 @@ def test_rescue_says_why_a_backup_is_of_no_use(server, build):
     assert not list(laptop.prefix.iterdir())
 
 
-def test_restore_writes_nothing_from_another_file(server, build):
+def test_restore_writes_nothing_from_invalid_archive(server, build):
     archive, empty = server.prefix / "backup.tar", Server(build, server.prefix / "new")
     empty.prefix.mkdir()
     (server.etc / "key").write_text("0123\n")

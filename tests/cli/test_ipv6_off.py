@@ -67,7 +67,7 @@ def test_only_the_tunnel_gets_an_address_and_it_comes_back(run):
     assert addresses("lo") == ["::1"]
 
 
-def test_a_stopped_vpn_changes_nothing(run):
+def test_stopped_vpn_changes_nothing(run):
     sandbox.run("ip", "link", "set", "libre", "down")
     assert run(FOLLOW).stdout == ""
     assert addresses("libre") == []
@@ -87,7 +87,7 @@ def test_there_is_no_address_without_the_firewall(run):
         ("{ [ ! -d /dev/net ] || mount -t tmpfs none /dev/net; }", "/dev/net/tun"),
     ],
 )
-def test_a_machine_that_cannot_run_the_vpn_is_told_what_to_do(run, fault, advice):
+def test_machine_that_cannot_run_the_vpn_is_told_what_to_do(run, fault, advice):
     done = run('sh "$share/vpn.sh" check tinc', before=fault)
     assert done.returncode == 1 and advice in done.stdout
 

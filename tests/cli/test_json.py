@@ -11,12 +11,12 @@ from tests.cli.test_screens import load
 from tests.support import schema
 
 
-def test_the_schema_is_valid_and_has_every_command(blank):
+def test_schema_is_valid_and_has_every_command(blank):
     jsonschema.Draft202012Validator.check_schema(schema.SCHEMA)
     assert schema.COMMANDS == {"--version", *blank.commands()}
 
 
-def test_the_schema_has_the_fields_of_every_finding():
+def test_schema_has_the_fields_of_every_finding():
     findings = [{"needs_action": True, "age_s": 0, **each} for each in load("findings")]
     schema.validate(findings, {"type": "array", "items": {"$ref": "#/$defs/finding"}})
 
@@ -64,7 +64,7 @@ def test_each_result_has_its_shape(blank, key_line_of, build):
         ("status", "no_daemon"),
     ],
 )
-def test_an_error_is_a_code(server, line, code):
+def test_error_is_a_code(server, line, code):
     assert server.json(line) == {"error": {"code": code}}
     assert server.json(f"{line} --explain")["error"]["text"]
 

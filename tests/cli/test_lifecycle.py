@@ -27,7 +27,7 @@ def test_leave_stops_relaying_and_lists_the_remaining_steps(server):
     server.ok("leave")
 
 
-def test_a_publisher_that_leaves_relays_until_it_stops_publishing(server):
+def test_publisher_that_leaves_relays_until_it_stops_publishing(server):
     for setting in ("public_address 9.9.9.9", "pool mx.libre.example", "relay yes", "publish yes"):
         server.ok("config", "set", *setting.split())
     assert "config set publish no" in " ".join(server.ok("leave").split())
@@ -45,7 +45,7 @@ def test_a_publisher_that_leaves_relays_until_it_stops_publishing(server):
         (None, None, True),
     ],
 )
-def test_a_relay_stays_while_a_friends_static_mx_may_have_its_address(server, daemon, pool, host, stays):
+def test_keeps_relaying_while_friends_static_mx_may_point_here(server, daemon, pool, host, stays):
     """Without a host the lookup fails, and what it has printed does not count."""
     records = [{"preference": 1, "host": host}] if host else []
     answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)

@@ -46,7 +46,7 @@ def test_scripts_get_each_setting(server):
     assert variables(server, *expected) == list(expected.values())
 
 
-def test_a_dynamic_address_is_taken_from_meshd_only_if_it_is_public(server, daemon):
+def test_dynamic_address_is_taken_from_meshd_only_if_it_is_public(server, daemon):
     server.append("meshd.conf", "public_address luz.dyn.example\n")
     assert variables(server, "dynamic", "public4", "public6") == ["yes", "", ""]
     daemon.answer({"public_address": "203.0.113.5", "public_address6": "2620:fe::9"})
@@ -56,7 +56,7 @@ def test_a_dynamic_address_is_taken_from_meshd_only_if_it_is_public(server, daem
 
 
 @pytest.mark.namespaces(seconds=2)
-def test_init_proposes_the_name_and_the_addresses_that_the_machine_has(blank):
+def test_init_detects_name_and_addresses(blank):
     sandbox.run("ip", "link", "add", NET, "type", "veth", "peer", "name", "uplink")
     for address, link in (("10.66.0.7/24", NET), ("192.168.1.2/24", "uplink"), ("9.9.9.9/24", "uplink")):
         sandbox.run("ip", "address", "add", address, "dev", link)
@@ -75,7 +75,7 @@ def test_init_proposes_the_name_and_the_addresses_that_the_machine_has(blank):
     "answer, is_taken",
     [("friend", False), ("other member", True), ("outside", True), ("no answer", True)],
 )
-def test_a_domain_whose_mx_names_a_friend_is_claimed_only_by_force(server, key_line_of, answer, is_taken):
+def test_adding_friends_domain_requires_force(server, key_line_of, answer, is_taken):
     line = key_line_of("ana")
     server.append("meshd.conf", f"pool {POOL}\n")
     server.ok("friend", "add", line)
@@ -118,14 +118,14 @@ def test_dnssec_waits_for_fresh_lookups(server, daemon):
     assert daemon.calls() == [["check-dnssec"], ["dnssec"]]
 
 
-def test_scripts_get_a_jobs_reason_in_words(server):
+def test_explain_converts_job_failure_to_text(server):
     assert server.ok("explain", "--", "550 No") == "550 No\n"
     words = server.ok("explain", "--", json.dumps({"failure": "no-address", "subject": "ns.example"}))
     assert words.startswith("ns.example") and "no-address" not in words
 
 
 @pytest.mark.namespaces(seconds=2)
-def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(server, daemon, key_line_of):
+def test_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(server, daemon, key_line_of):
     sandbox.add_addresses("10.66.0.21/24", "192.168.1.2/24")
     key, own_key = key_line_of("ana").split()[2], server.key_line().split()[2]
     card = {"key": key, "name": "ana-x", "card_name": "ana", "vpn_address": "10.66.0.11", "port": 7}
@@ -148,7 +148,7 @@ def test_a_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(serve
     ]
 
 
-def test_setup_passes_the_place_of_a_home_to_its_script(server):
+def test_setup_passes_mail_server_address_to_script(server):
     server.stub_script("setup/home.sh", 'echo "$*"; [ "$2" != bad ] || exit 2; [ "$2" != new ] || exit 10\n')
     assert server.ok("setup", "home", "--dry-run", "mail.lan", "26") == "--dry-run mail.lan 26\n"
     assert "expected: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
@@ -159,7 +159,7 @@ def test_setup_passes_the_place_of_a_home_to_its_script(server):
     assert "choose one of: home, relay, exit, outbound," in " ".join(server.refuses("undo", "all").split())
 
 
-def test_completion_offers_the_names_that_fit_the_place(server, key_line_of):
+def test_completion_depends_on_argument_position(server, key_line_of):
     server.append("friends", " ".join(key_line_of("ana").split()[1:5]) + "\n")
     server.append("blocked", f"{key_line_of('mal').split()[2]} mal\n")
     server.append("domains", "luz.example\nana.example from ana\n")
@@ -182,7 +182,7 @@ def test_completion_offers_the_names_that_fit_the_place(server, key_line_of):
         assert server.ok("complete", "--", *typed.split(" ")).split() == offers.split(), typed
 
 
-def test_help_shows_the_forms_the_options_and_the_examples(blank):
+def test_help_shows_usage_options_and_examples(blank):
     def words_of(*line):
         return " ".join(blank.ok(*line, "--help").split())
 

@@ -55,7 +55,7 @@ def ana(key_line_of):
     return line.replace("10.66.0.11", derived_address(line))
 
 
-def test_our_key_line_has_the_fields_for_tinc(blank, tinc):
+def test_key_line_includes_tinc_fields(blank, tinc):
     assert blank.key_line().split()[6:] == ["203.0.113.21", TINC_KEY]
 
 
@@ -78,7 +78,7 @@ def test_block_removes_the_peer(blank, tinc, ana):
 
 
 @pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
-def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
+def test_block_warns_when_removing_last_peer(build, blank, tinc, key_line_of):
     stubs = "systemctl() { :; }; sleep() { :; }"
     blank.stub_script("vpn.sh", f"{stubs}; share={build.share}; . $share/vpn.sh\n")
     lines = [key_line_of("ana"), key_line_of("rosa")]
@@ -89,7 +89,7 @@ def test_block_warns_when_the_last_peer_goes(build, blank, tinc, key_line_of):
     assert "meshctl friend add" in last
 
 
-def test_an_interrupted_init_resumes(blank, tinc):
+def test_interrupted_init_resumes(blank, tinc):
     before = blank.snapshot()
     assert "is already set up" in blank.refuses("--net", NET, "init", "--yes")
     shutil.rmtree(tinc)
@@ -117,31 +117,31 @@ def test_invalid_tinc_fields_change_nothing(blank, tinc, ana, tail):
     assert blank.read("friends") == ""
 
 
-def test_a_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
+def test_member_of_another_vpn_is_refused(blank, tinc, key_line_of):
     assert "different VPN" in blank.refuses("friend", "add", key_line_of("ana"))
 
 
-def test_a_member_of_the_other_kind_of_vpn_is_refused(blank, tinc, ana):
+def test_member_of_the_other_kind_of_vpn_is_refused(blank, tinc, ana):
     assert "init --vpn wireguard" in blank.refuses("friend", "add", f"{ana} - {WIREGUARD_KEY}")
 
 
-def test_the_hosts_of_a_line_are_kept(blank, tinc, ana):
+def test_stores_hosts_from_key_line(blank, tinc, ana):
     blank.ok("friend", "add", f"{ana} ana.dyn.example,2001:db8::11 {TINC_KEY}")
     assert blank.read("friends").split()[-2:] == ["ana.dyn.example", "2001:db8::11"]
 
 
-def test_an_invitation_gives_the_kind_of_vpn(blank, ana):
+def test_invitation_selects_vpn_type(blank, ana):
     blank.stub_script("vpn.sh", 'echo "<$*>"; exit 1\n')
     output = blank.fails("init", "--yes", "--name", "luz", f"{ana} - {WIREGUARD_KEY}")
     assert re.search("<create .*wireguard", output)
 
 
-def test_a_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
+def test_new_member_is_shown_how_to_join_the_friends_vpn(server, ana):
     assert "init --vpn tinc" in server.refuses("friend", "add", f"{ana} - {TINC_KEY}")
     assert server.read("friends") == ""
 
 
-def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
+def test_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
     (tinc / "tinc.conf").write_text("Name = luz\n")
     assert len(blank.key_line().split()) == 6
     assert "<add-peer>" not in blank.ok("friend", "add", f"{ana} - {TINC_KEY}")
@@ -150,7 +150,7 @@ def test_the_operators_own_tinc_network_is_left_alone(blank, tinc, ana):
 
 
 @pytest.mark.namespaces(seconds=5)  # for its own /etc/hosts
-def test_the_vpn_is_told_where_each_friend_may_be_that_is_not_connected(blank, tinc, ana, request):
+def test_monitor_passes_candidate_addresses_for_disconnected_friends(blank, tinc, ana, request):
     def first_round():
         argv = [blank.meshctl, "--prefix", blank.prefix, "vpn-monitor"]
         with subprocess.Popen(
@@ -215,7 +215,7 @@ def monitor_writing(build, server, tinc, friend):
 
 
 @pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
-def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana):
+def test_monitor_does_not_restore_blocked_peer(build, blank, tinc, ana):
     with monitor_writing(build, blank, tinc, ana):
         blank.ok("block", ana.split()[2])
     assert not host_file_of(tinc, ana).exists()
@@ -223,7 +223,7 @@ def test_the_monitor_does_not_bring_a_blocked_peer_back(build, blank, tinc, ana)
 
 
 @pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
-def test_the_monitor_and_a_new_friend_do_not_mix_their_files(build, blank, tinc, ana, key_line_of):
+def test_concurrent_monitor_and_friend_add_keep_host_files_separate(build, blank, tinc, ana, key_line_of):
     line = key_line_of("rosa")
     rosa = line.replace("10.66.0.11", derived_address(line))
     with monitor_writing(build, blank, tinc, ana):

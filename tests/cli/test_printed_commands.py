@@ -156,6 +156,6 @@ def test_each_command_that_a_document_mentions_exists(refusals):
         "meshctl init --pol mx.libre.example",
     ],
 )
-def test_a_wrong_command_is_noticed(server, command):
+def test_detects_invalid_command(server, command):
     (words,) = find(TYPED, [f"If so, type: {command}. Then wait."])
     assert refusal_of(server, words)

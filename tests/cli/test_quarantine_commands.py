@@ -28,12 +28,12 @@ def quarantine(server):
     return directory
 
 
-def test_before_the_ingress_has_run_there_is_no_quarantine(server):
+def test_reports_that_ingress_has_not_run(server):
     for words in (["list"], ["show", "aaaa1"]):
         assert server.fails("quarantine", *words).count("the ingress has not run yet") == 1
 
 
-def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quarantine):
+def test_list_shows_envelope_subject_and_reply(server, quarantine):
     screen = re.sub(r"h \d+min ago", "h ago", server.ok("quarantine", "list", lang="C.UTF-8"))
     assert screen.splitlines()[:-2] == [
         f"{WHOLE['id']}  2h ago, from 203.0.113.4 via ana",
@@ -51,7 +51,7 @@ def test_the_list_has_each_envelope_with_the_subject_and_the_reply(server, quara
     ]
 
 
-def test_a_message_for_several_recipients_is_one_entry(server, quarantine):
+def test_message_for_several_recipients_is_one_entry(server, quarantine):
     second = {**WHOLE, "recipient": "pepe@luz.example", "reply": "550 Who?"}
     (quarantine / "envelopes" / WHOLE["id"]).write_text(f"{json.dumps(WHOLE)}\n{json.dumps(second)}\n")
     assert "Spam\n  Also for <pepe@luz.example>: 550 Who?\n" in server.ok("quarantine", "list")
@@ -63,12 +63,12 @@ def test_a_message_for_several_recipients_is_one_entry(server, quarantine):
     [{"time": -1}, {"time": 2**40}, {"size": -1}, {"id": EVICTED["id"]}, {"client": "x"}]
     + [{field: "x" * 2000} for field in ("relay", "relay_key", "sender", "recipient", "outcome", "cause")],
 )
-def test_a_malformed_envelope_is_left_out(server, quarantine, change):
+def test_skips_malformed_envelope(server, quarantine, change):
     (quarantine / "envelopes" / WHOLE["id"]).write_text(json.dumps({**WHOLE, **change}))
     assert [entry["id"] for entry in json.loads(server.ok("--json", "quarantine", "list"))] == [EVICTED["id"]]
 
 
-def test_a_message_is_shown_as_it_is_except_to_a_terminal(server, quarantine):
+def test_show_sanitizes_message_only_on_terminal(server, quarantine):
     assert server.ok("quarantine", "show", "aaa1") == MESSAGE
     shown = server.json("quarantine show aaa1")
     assert (shown["id"], base64.b64decode(shown["message_base64"]).decode()) == (WHOLE["id"], MESSAGE)
@@ -77,7 +77,7 @@ def test_a_message_is_shown_as_it_is_except_to_a_terminal(server, quarantine):
     assert "only the envelope of" in server.fails("quarantine", "show", "aaa2")
 
 
-def test_nothing_is_deleted_unless_each_word_names_one_message(server, quarantine):
+def test_deletes_nothing_unless_every_id_matches_one_message(server, quarantine):
     for word, complaint in (
         ("aa2", "too short"),
         ("aaaa", "several messages"),
@@ -89,7 +89,7 @@ def test_nothing_is_deleted_unless_each_word_names_one_message(server, quarantin
     assert not list(quarantine.glob("*/*"))
 
 
-def test_release_says_what_the_ingress_has_done(server, quarantine, monkeypatch):
+def test_release_reports_ingress_result(server, quarantine, monkeypatch):
     def ingress(code):
         (server.prefix / "meshd-ingress").write_text(f"#!/bin/sh\n{code}\n")
         (server.prefix / "meshd-ingress").chmod(0o755)

@@ -49,7 +49,7 @@ def driver(server):
     return lambda: [(verb, *json.loads(request)["domains"]) for verb, request in calls()]
 
 
-def test_a_fresh_listing_corrects_the_summary_as_far_as_it_is_complete(server, daemon):
+def test_complete_listing_overrides_cached_summary(server, daemon):
     here = [
         message("1", "a@Ana.example", 500, True),
         message("1", "b@ana.example"),
@@ -87,7 +87,7 @@ def test_a_fresh_listing_corrects_the_summary_as_far_as_it_is_complete(server, d
 
 
 @pytest.mark.parametrize("failed, status", [(SELF, 1), (ANA, 0)])
-def test_a_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
+def test_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
     daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(failed, state="failed")]})
     daemon.answer_to("queue", [counted("luz.example", ROSA, 2)])
     output = server.fails("queue", status=status)
@@ -99,7 +99,7 @@ def test_a_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
         assert "ana cannot list its queue" in output
 
 
-def test_a_member_stands_for_its_routed_domains_if_they_are_well_formed(server, daemon, driver):
+def test_member_name_expands_to_its_valid_routed_domains(server, daemon, driver):
     routes = {"a.example": ANA, "rosa.example": ROSA, "; rm -r /": ANA, "b.example": ANA}
     assert "meshd is not" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
     daemon.answer_to("find", [], [ROSA, {**ANA, "is_friend": False}], [ROSA, ANA])
@@ -114,9 +114,7 @@ def test_a_member_stands_for_its_routed_domains_if_they_are_well_formed(server, 
     assert driver() == [("flush", "a.example", "b.example"), ("release", "fails.example")]
 
 
-def test_release_lifts_the_hold_of_a_blocked_member_and_that_of_a_friend_of_its_name(
-    server, daemon, driver, key_line_of
-):
+def test_release_covers_blocked_member_and_friend_with_same_name(server, daemon, driver, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     server.ok("block", "ana")
     server.ok("block", key_line_of("rosa").split()[2])
@@ -182,7 +180,7 @@ def test_only_a_former_friends_mail_is_forwarded(server, daemon, key_line_of):
 
 
 @pytest.mark.parametrize("hosts", [["mail.ana.example"], None], ids=["any name", "a failed lookup"])
-def test_no_mail_is_forwarded_that_may_come_back(server, daemon, key_line_of, hosts):
+def test_refuses_to_forward_mail_that_could_loop(server, daemon, key_line_of, hosts):
     line, records = key_line_of("ana"), [{"preference": 1, "host": host} for host in hosts or []]
     answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)
     server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not hosts)}\n")
@@ -193,7 +191,7 @@ def test_no_mail_is_forwarded_that_may_come_back(server, daemon, key_line_of, ho
     assert "would loop back" in server.fails("queue", "forward", "ana")
 
 
-def test_a_member_who_is_no_friend_is_blocked_by_the_key_that_meshd_knows(server, daemon, key_line_of):
+def test_blocks_non_friend_by_key_from_meshd(server, daemon, key_line_of):
     keys = [key_line_of(name).split()[2] for name in ("eva", "teo", "paz")]
     matches = [{"key": key, "card_name": name} for key, name in zip(keys, ("eva", "eva", "no name\n"))]
     daemon.answer_to("reload", {})

@@ -29,20 +29,20 @@ def test_setup_prints_a_script_with_the_settings(server):
     )
 
 
-def test_a_truncated_script_does_nothing(server):
+def test_truncated_script_does_nothing(server):
     server.stub_script("setup/publisher.sh", "echo first\necho second\n")
     script = server.ok("setup", "publisher", "--print")
     assert run_script(script[: script.index("echo second")]) == ""
 
 
-def test_scripts_find_programs_in_sbin_with_the_path_of_cron(server, monkeypatch):
+def test_adds_sbin_to_cron_path(server, monkeypatch):
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
     server.stub_script("setup/outbound.sh", 'echo "$PATH"\n')
     pass_for_root(server)
     assert server.ok("setup", "outbound", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
 
 
-def test_out_gets_the_server_and_the_exits(server):
+def test_setup_outbound_passes_server_and_exits(server):
     server.stub_script("setup/outbound.sh", 'echo "$*"\n')
     pass_for_root(server)
     assert (
@@ -77,20 +77,20 @@ def marker(server):
 
 
 @pytest.mark.parametrize("options, answer", [([], ""), ([], "\n"), ([], "stop\n"), (["--dry-run"], "y\n")])
-def test_setup_shows_its_plan_and_changes_nothing_unasked(server, marker, options, answer):
+def test_setup_shows_plan_and_requires_confirmation(server, marker, options, answer):
     assert "apt-get install x" in server.fails("setup", "publisher", *options, stdin=answer)
     assert not marker.exists()
 
 
 @pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], ""), (["-y"], "")])
-def test_setup_makes_the_changes_that_were_agreed(server, marker, options, answer):
+def test_setup_applies_confirmed_changes(server, marker, options, answer):
     pass_for_root(server)
     assert server.ok("setup", "publisher", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
     assert server.ok("setup", "publisher") == "No changes are needed.\n"
 
 
-def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):
+def test_replaces_file_atomically_preserving_mode_and_symlink(blank):
     file, link = blank.prefix / "file", blank.prefix / "link"
     file.write_text("one\ntwo")
     file.chmod(0o640)
@@ -109,7 +109,7 @@ def test_a_file_is_replaced_at_once_with_its_mode_and_its_link(blank):
     assert file.read_text() == "1\ntwo\nthree\n" and len(list(blank.prefix.iterdir())) == 2
 
 
-def test_the_relay_is_configured_from_the_last_valid_files(server):
+def test_relay_is_configured_from_the_last_valid_files(server):
     server.stub_script("instance/configure.sh", 'echo "$name"\n')
     assert server.ok("relay-config") == "luz\n"
     server.append("meshd.conf", "nonsense 1\n")
@@ -118,7 +118,7 @@ def test_the_relay_is_configured_from_the_last_valid_files(server):
     assert "nonsense" in server.run("relay-config")[1]
 
 
-def test_the_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
+def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
     def runs():
         return server.run("relay-config", "--if-changed")[1] == "ran\n"
 
@@ -163,13 +163,13 @@ def test_the_timer_configures_the_relay_only_after_a_change_or_a_failure(server)
         (server.prefix / queue / mark).unlink()
 
 
-def test_a_quote_in_a_setting_stays_inside_its_variable(server):
+def test_quote_in_a_setting_stays_inside_its_variable(server):
     server.stub_script("setup/publisher.sh", 'echo "$share"\n')
     server.share = server.share.rename(server.prefix / "a'b")
     assert run_script(server.ok("setup", "publisher", "--print")) == f"{server.share}\n"
 
 
-def test_a_failed_driver_gives_the_only_remedy(server):
+def test_driver_failure_shows_only_drivers_advice(server):
     server.stub_script("relay/driver", "#!/bin/sh\necho 'Run: meshctl setup relay' >&2; exit 1\n")
     output = server.fails("queue", "hold", "rosa.example")
     assert "meshctl setup relay" in output
@@ -179,7 +179,7 @@ def test_a_failed_driver_gives_the_only_remedy(server):
 @pytest.mark.parametrize(
     "answer, verdict", [('{"soa_serial": 7}', ""), ('{"soa_serial": 0}', "lacks\n"), ("", "lacks\n")]
 )
-def test_a_name_server_has_the_zone_only_if_it_is_seen_to_answer(blank, answer, verdict):
+def test_zone_counts_as_missing_without_soa_serial(blank, answer, verdict):
     code = f"meshd_job() {{ cat >/dev/null; echo '{answer}'; }}; ! lacks_zone a.example || echo lacks"
     assert run_lib(blank, code, "C") == verdict
 

@@ -15,7 +15,7 @@ def tools_that_print_their_arguments(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
 
 
-def test_a_restart_also_holds_after_a_boot(server):
+def test_restart_also_enables_service(server):
     assert server.ok("service", "restart", "meshd", "ingress").splitlines() == [
         f"systemctl enable --quiet meshd@{NET}",
         f"systemctl restart meshd@{NET}",
@@ -23,7 +23,7 @@ def test_a_restart_also_holds_after_a_boot(server):
     ]
 
 
-def test_the_log_can_be_read_while_the_configuration_is_invalid(server):
+def test_log_can_be_read_while_the_configuration_is_invalid(server):
     server.append("meshd.conf", "nonsense\n")
     assert server.ok("service", "log", "meshd").endswith(f" -u meshd@{NET}\n")
 
@@ -35,7 +35,7 @@ def test_only_the_relays_log_is_in_a_namespace(server):
 
 
 @pytest.mark.parametrize("value, variable", [(None, "memory"), ("memory", "memory"), ("disk", "disk")])
-def test_the_scripts_learn_where_the_relays_log_belongs(server, value, variable):
+def test_passes_relay_log_setting_to_scripts(server, value, variable):
     assert "memory, disk" in server.refuses("config", "set", "relay_log", "yes")
     if value:
         server.ok("config", "set", "relay_log", value)
@@ -47,6 +47,6 @@ def test_nothing_stops_if_a_service_does_not_exist(server, missing):
     assert "systemctl" not in server.refuses("service", "stop", "meshd", missing)
 
 
-def test_no_screen_has_a_unit_of_the_net():
+def test_screens_never_show_unit_instance_names():
     for screens in (SOURCE / "tests/cli/screens").glob("*.txt"):
         assert f"@{NET}" not in screens.read_text("utf-8"), screens.name

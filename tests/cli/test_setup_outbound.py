@@ -85,13 +85,13 @@ def setup(build, tmp_path):
     return Setup(build, tmp_path)
 
 
-def test_a_dry_run_names_all_that_offer_and_changes_nothing(setup):
+def test_dry_run_lists_available_exits_and_changes_nothing(setup):
     output = setup.run("--dry-run")
     assert '"exit ana eva" in ' in output and "smarthost-password" in output and output.endswith("status 10")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
 
 
-def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
+def test_keeps_configured_exits_and_adds_new_ones_only_on_request(setup):
     setup.conf.write_text("name luz\nexit paz\n exit eva\n")
     assert "add it with:\n  meshctl setup outbound eva ana" in setup.run()
     assert setup.conf.read_text() == "name luz\nexit eva\n"
@@ -113,7 +113,7 @@ def test_named_exits_stay_and_a_new_one_has_to_be_named(setup):
         ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
     ],
 )
-def test_it_refuses_before_any_change(setup, arguments, variables, message):
+def test_checks_prerequisites_before_any_change(setup, arguments, variables, message):
     output = setup.run(*arguments, **variables)
     assert message in output and output.endswith("status 1") and len(list(setup.etc.iterdir())) == 1
 
@@ -129,7 +129,7 @@ def test_it_refuses_before_any_change(setup, arguments, variables, message):
         ),
     ],
 )
-def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
+def test_does_not_configure_exit_until_spf_lists_it(setup, spf, message):
     setup.write(spf=spf)
     output = setup.run("eva", pools="pool.example", key="k" * 58)
     assert message in output and output.endswith("run:\n  meshctl setup outbound eva\nstatus 1")
@@ -139,12 +139,12 @@ def test_no_exit_is_named_before_spf_has_it(setup, spf, message):
     assert request["include"] == f"_spf.{'k' * 16}.pool.example"
 
 
-def test_a_failed_lookup_is_no_pass(setup):
+def test_failed_spf_lookup_stops_setup(setup):
     (setup.directory / "spf").unlink()
     assert "Could not check" in setup.run() and setup.conf.read_text() == "name luz\n"
 
 
-def test_a_dynamic_address_without_a_pool_is_named(setup):
+def test_warns_about_dynamic_address_without_pool(setup):
     assert "dynamic address" not in setup.run("--dry-run")
     setup.write(**{"answer.members": [offer("ana", has_dynamic_address=True)]})
     assert "dynamic address" in setup.run("--dry-run")
@@ -159,7 +159,7 @@ def test_a_dynamic_address_without_a_pool_is_named(setup):
         {"exits": [{"state": "broken", "probe": {"is_accepted": True}}]},
     ],
 )
-def test_no_lines_are_printed_until_an_exit_works(setup, fault):
+def test_prints_no_server_settings_until_an_exit_works(setup, fault):
     setup.write(**{"answer.check": {"outbound": {**WORKS["outbound"], **fault}}})
     output = setup.run()
     assert "don't reconfigure your mail server" in output and setup.password() not in output
@@ -181,12 +181,12 @@ def test_no_lines_are_printed_until_an_exit_works(setup, fault):
         ("exim", "address 127.0.0.25, port 925"),  # it lacks Debian's configuration
     ],
 )
-def test_each_server_gets_its_lines(setup, server, line):
+def test_prints_settings_for_each_server(setup, server, line):
     output = setup.run("--server", server)
     assert line.format(setup.password()) in output and output.endswith("status 0")
 
 
-def test_the_server_is_found_except_in_the_image(setup):
+def test_detects_server_except_in_container_image(setup):
     setup.write(ss='LISTEN 0 9 *:25 *:* users:(("smtpd",pid=7,fd=3))\n')
     assert "restart opensmtpd" in setup.run()
     assert "--server NAME" in setup.run(MESHD_IN_IMAGE="yes")
@@ -194,7 +194,7 @@ def test_the_server_is_found_except_in_the_image(setup):
     assert "/^  multi_domain/G' exim4.conf.template" in output
 
 
-def test_postfix_keeps_its_other_passwords_and_loses_what_is_in_the_way(setup):
+def test_keeps_postfix_password_maps_and_removes_conflicting_settings(setup):
     assert "postconf -X" not in setup.run("--server", "postfix")
     setup.write(
         **{"postconf.smtp_sasl_password_maps": "texthash:/etc/postfix/smarthost, hash:/etc/old\n"},
@@ -230,7 +230,7 @@ def test_postfix_keeps_a_tls_level_that_works(setup, before, after):
     assert f"'smtp_tls_security_level = {after}'" in output and "-X smtp_sasl_mechanism_filter" in output
 
 
-def test_what_is_lost_is_said_once_before_the_question(setup):
+def test_warns_once_about_lost_tls_features_before_prompt(setup):
     plan = setup.run("--dry-run", "--server", "mox")
     rest = setup.run("--server", "mox", MESHD_PLAN=plan)
     for loss in ("MTA-STS", "TLS policies", "DANE", "REQUIRETLS"):
@@ -246,7 +246,7 @@ def test_what_is_lost_is_said_once_before_the_question(setup):
         ("unknown", "vps.luz.example", False),
     ],
 )
-def test_the_helo_name_gets_spf_only_if_no_other_friend_can_use_it(setup, greeting, helo, is_safe):
+def test_helo_name_gets_spf_only_if_no_other_friend_can_use_it(setup, greeting, helo, is_safe):
     exits = [{"name": "ana", "report": {"bounce_helo": greeting, "helo": helo}}]
     setup.write(spf={"wanted": "", "has_record": False}, **{"answer.status": {"outbound": {"exits": exits}}})
     output = setup.run("ana")

@@ -72,14 +72,14 @@ BACK = 'server=$(server_on 25); describe_rollback 26 "$(moves_between 25 26 | cu
         ("any", ["127.0.0.1"], {}, "with -p 127.0.0.1:26:25", "with -p 127.0.0.1:25:25"),
     ],
 )
-def test_a_container_keeps_its_addresses_unless_they_are_unsafe(
+def test_container_keeps_its_addresses_unless_they_are_unsafe(
     shell, image, addresses, report, change, rollback
 ):
     assert change in shell(MOVE, report, docker=inspected(image, *addresses))
     assert rollback in shell(BACK, report, docker=inspected(image, *addresses))
 
 
-def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(shell, tmp_path):
+def test_container_leaves_loopback_only_when_required(shell, tmp_path):
     docker = inspected("any", "127.0.0.1")
     (tmp_path / "port-25.json").write_text('{"bindings": ["127.0.0.1:25:25"]}')
     assert "-p 0.0.0.0:26:25 instead of -p 127.0.0.1:25:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
@@ -88,7 +88,7 @@ def test_a_container_leaves_the_loopback_address_only_for_as_long_as_it_must(she
     assert "with -p 127.0.0.1:26:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
 
 
-def test_an_open_relay_at_its_new_port_gets_the_mapping_that_mends_it(shell):
+def test_suggests_safe_port_mapping_for_open_relay(shell):
     code = "server=Mailu server_port=2526; require_safe_bindings; echo goes on"
     output = shell(code, OPEN_BY_IPV6, docker=inspected("mailu/nginx", "", port=2526))
     assert 'front service\'s port "2526:25" to "0.0.0.0:2526:25"' in output and "goes on" not in output
@@ -108,7 +108,7 @@ def test_an_open_relay_at_its_new_port_gets_the_mapping_that_mends_it(shell):
         ("smtpd", ["192.0.2.1"], "from 192.0.2.1:25 to 192.0.2.1:26"),
     ],
 )
-def test_the_addresses_of_any_other_server_come_from_its_sockets(shell, program, addresses, change):
+def test_reads_other_servers_addresses_from_sockets(shell, program, addresses, change):
     assert change in shell(MOVE, ss=listening(program, *addresses))
 
 
@@ -134,7 +134,7 @@ def replies(code):
         (None, 530, REJECTS),
     ],
 )
-def test_only_a_new_refusal_stops_setup(shell, tmp_path, before, after, start):
+def test_only_new_rejection_stops_setup(shell, tmp_path, before, after, start):
     if before is not None:
         (tmp_path / "port-25.json").write_text(json.dumps(replies(before)))
     output = shell("server=mox server_port=26; compare_replies; echo goes on", replies(after))
@@ -170,12 +170,12 @@ IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --
         ({"nft": "", "iptables_legacy_save": IPTABLES % "user"}, None),
     ],
 )
-def test_only_a_rule_that_incoming_packets_pass_opens_a_port(shell, outputs, firewall_fix):
+def test_only_rules_reachable_from_input_chain_open_port(shell, outputs, firewall_fix):
     output = shell('if firewall_blocks_port_25; then echo "$firewall_fix"; else echo open; fi', **outputs)
     assert output.startswith(firewall_fix or "open"), output
 
 
-def test_a_certificate_is_usable_only_with_its_key_and_undamaged(shell):
+def test_certificate_must_be_intact_and_match_key(shell):
     code = """
     for name in a b; do
         openssl req -x509 -newkey ed25519 -noenc -subj /CN=x -keyout $name.key -out $name.crt 2>/dev/null

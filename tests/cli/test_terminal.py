@@ -14,7 +14,7 @@ from tests.support.terminal import Terminal
 @pytest.mark.parametrize(
     "environment, has_colour", [({}, True), ({"NO_COLOR": "1"}, False), ({"TERM": "dumb"}, False)]
 )
-def test_colour(server, daemon, environment, has_colour):
+def test_color(server, daemon, environment, has_colour):
     daemon.reply = json.dumps({"result": load("status")}).encode()
     with Terminal([server.meshctl, "--prefix", server.prefix, "status"], **environment) as terminal:
         output = terminal.read_until("luz.example")

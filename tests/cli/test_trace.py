@@ -52,13 +52,13 @@ def trace(server, daemon):
     ]
 
 
-def test_all_sources_are_joined_by_time(trace):
+def test_merges_sources_chronologically(trace):
     assert trace("<marta@luz.example>") == ["delivered", "deferred", "left_quarantine", "queued"]
     assert trace("marta+news@luz.example") == ["delivered", "queued"]
     assert len(trace("outside.example")) == 6
 
 
-def test_a_refusal_in_the_senders_session_is_shown(server, trace):
+def test_shows_live_rejection(server, trace):
     assert trace("pepe@luz.example") == ["refused", "queued"]
     screen = server.ok("trace", "pepe@luz.example")
     assert "Rejected: relayed by ana." in screen and "  > 554 5.7.1 Listed" in screen
@@ -73,7 +73,7 @@ def test_since_takes_an_age_or_a_time(trace):
         assert trace("marta@luz.example", "--since", since) == ["deferred", "left_quarantine", "queued"]
 
 
-def test_the_screen_quotes_replies_and_names_a_relay_that_was_not_asked(server, trace):
+def test_quotes_replies_and_reports_disconnected_relay(server, trace):
     screen = server.ok("trace", "marta@luz.example")
     for text in ("the last of 2 attempts", "Queued at ana.", "  > 450 later", "rosa is not connected"):
         assert text in screen
@@ -92,12 +92,12 @@ def test_bad_input_is_refused(server, words):
     server.refuses("trace", *words)
 
 
-def test_why_does_not_advise_to_claim_the_domain_of_an_address(server, daemon):
+def test_why_suggests_trace_for_email_address(server, daemon):
     daemon.reply = b'{"error": {"code": "unknown_domain"}}'
     output = server.refuses("why", "marta@eva.example")
     assert "meshctl trace marta@eva.example" in output and "domain add" not in output
 
 
-def test_mail_that_the_server_has_sent_is_listed_too(trace):
+def test_lists_outbound_mail(trace):
     states = [state for state in trace("eva@luz.example") if state != "queued"]
     assert states == ["send-deferred", "send-refused", "handed_over", "send-bounced"]

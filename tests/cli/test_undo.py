@@ -37,7 +37,7 @@ def undo(build, tmp_path):
     return Undo(build.share, tmp_path)
 
 
-def test_it_runs_with_the_files_that_a_removed_package_leaves(undo, tmp_path):
+def test_works_after_package_removal(undo, tmp_path):
     (command,) = re.findall(r"cp /usr/share/meshd/.*", (SOURCE / "debian/meshd.prerm").read_text())
     for name in re.findall(r"/usr/share/meshd/(\S+)", command):
         shutil.copy(f"{undo.share}/{name}", tmp_path)
@@ -59,7 +59,7 @@ def test_old_part_name_is_rejected_with_the_new_command(server, command, old, ne
     assert f"meshctl {command} {new}\n" in server.refuses(command, old)
 
 
-def test_lines_are_reverted_and_later_edits_stay(undo, tmp_path):
+def test_reverts_lines_and_preserves_later_edits(undo, tmp_path):
     edited, created = tmp_path / "edited", tmp_path / "created"
     edited.write_text("first\nnew \\1 $x\nadded\nthe operator's\n\n")
     created.write_text("only\n")

@@ -29,7 +29,7 @@ def test_no_option_runs_into_its_description(blank, lang):
             assert re.search(rf"\n  {re.escape(option)}\s", output)
 
 
-def test_each_command_refuses_an_unknown_option_in_one_sentence_with_its_form(server):
+def test_unknown_option_prints_one_line_error_and_usage(server):
     for name in set(server.commands()) - {"init"}:
         status = 3 if name in ("status", "check", "doctor") else EXIT_USAGE
         sentence, form = server.fails(*name.split(), "--surplus", status=status).splitlines()
@@ -37,12 +37,12 @@ def test_each_command_refuses_an_unknown_option_in_one_sentence_with_its_form(se
         assert form.startswith(f"usage: meshctl {name}")
 
 
-def test_a_net_that_does_not_exist_is_bad_input(server):
+def test_rejects_unknown_network(server):
     assert "has no network named otra" in server.refuses("--net", "otra", "key")
 
 
 @pytest.mark.parametrize("manual", ["doc/meshctl.1", "doc/es/meshctl.1"])
-def test_the_manual_describes_every_command(blank, manual):
+def test_manual_describes_every_command(blank, manual):
     listed = blank.commands()
     described = re.findall(
         r"^\.It Cm ([a-z]+(?: [a-z]+)?)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE
@@ -50,7 +50,7 @@ def test_the_manual_describes_every_command(blank, manual):
     assert set(listed) <= set(described)
 
 
-def test_a_misspelt_command_gets_a_suggestion(blank):
+def test_misspelled_command_gets_suggestion(blank):
     assert "meshctl status" in blank.fails("stauts", status=EXIT_USAGE)
     assert "meshctl --help" in blank.fails("conquer", status=EXIT_USAGE)
 
@@ -75,7 +75,7 @@ def test_wrong_arguments_print_the_synopsis(server, command):
 
 
 @pytest.mark.parametrize("command", ["key --net", "-x key", "--net ../x key", "--json=1 key"])
-def test_an_invalid_global_option_is_a_usage_error(server, command):
+def test_invalid_global_option_is_a_usage_error(server, command):
     server.fails(*command.split(), status=EXIT_USAGE)
 
 
@@ -92,7 +92,7 @@ def test_every_setting_in_the_manual_exists(blank, manual):
 
 
 @pytest.mark.parametrize("manual", ["doc/meshd.conf.5", "doc/es/meshd.conf.5"])
-def test_the_example_in_the_manual_is_valid(server, key_line_of, manual):
+def test_example_in_the_manual_is_valid(server, key_line_of, manual):
     conf, domains = re.findall(r"\.Bd -literal\n(.*?)\.Ed", (SOURCE / manual).read_text("utf-8"), re.DOTALL)
     server.ok("friend", "add", key_line_of("ana"))
     (server.etc / "meshd.conf").write_text(conf + "test_networks 203.0.113.0/24\n", "utf-8")

@@ -132,7 +132,7 @@ def relay_path(community, home, relay):
     return path
 
 
-def test_meshd_knows_a_friends_friend_that_runs_pymesh(community):
+def test_meshd_admits_indirect_pymesh_member(community):
     """SPEC 7.1, 7.3."""
     hugo = wait_until("luz admits hugo", lambda: community.member("luz", "hugo"), interval=1)
     assert (hugo["distance"], hugo["software"], hugo["domains"]) == (2, "pymesh 1.0", [HUGO])
@@ -141,14 +141,14 @@ def test_meshd_knows_a_friends_friend_that_runs_pymesh(community):
 # --- pymesh as a relay ---
 
 
-def test_a_real_home_lists_the_relay_untested_before_its_mx_is_set(community):
+def test_relay_is_untested_until_home_sets_mx(community):
     """SPEC 9.8, 11.5."""
     wait_until("rita serves luz", lambda: relay_path(community, "luz", "rita"), SECONDS, 2)
     assert relay_path(community, "luz", "rita")["state"] == "untested"
     assert rcpt(community, "rita", f"marta@{LUZ}").startswith("4")  # SPEC 8.2, 8.7
 
 
-def test_the_relay_stands_in_dns(community):
+def test_relay_is_published_in_dns(community):
     """SPEC 10.2 to 10.5, 11.2: its host name is there only if the publisher's probe has passed."""
     community.wait_for_relays("luz", ["ana", "rita"])
     host = relay_path(community, "luz", "rita")["host"]
@@ -159,7 +159,7 @@ def test_the_relay_stands_in_dns(community):
     assert community.dig(host, "A", server) == [community["rita"].public]
 
 
-def test_a_message_goes_through_the_relay_into_a_real_mailbox(community):
+def test_message_goes_through_the_relay_into_a_real_mailbox(community):
     """SPEC 8.4, 9.3, 9.4: luz's Postfix sees the original client."""
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     community.run("luz", "meshctl check")
@@ -179,14 +179,14 @@ def test_canaries_reach_the_home_and_its_name_is_published(community):
     community.wait_for_relays("hugo", ["ana", "rita"])
 
 
-def test_a_real_relay_hands_a_message_to_the_ingress(community):
+def test_real_relay_hands_a_message_to_the_ingress(community):
     """SPEC 8.2, 8.8, 8.9, 9.3."""
     text = wait_for_message(community, "hugo", send_through(community, "ana", f"marta@{HUGO}"))
     assert f"Received: from {smtp.HELO_NAME} ([{EXTERNAL}])\n\tby mail.hugo.example (pymesh)" in text
     assert rcpt(community, "ana", f"nobody@{HUGO}").startswith("550 5.1.1")
 
 
-def test_an_outside_mta_reaches_both_homes_by_dns(community):
+def test_external_mta_reaches_both_homes_via_dns(community):
     community.mail.deliver(*[f"marta@{HUGO}", f"marta@{LUZ}"] * 2)
     scenario.nothing_was_lost(community)
 
@@ -234,7 +234,7 @@ def test_both_publishers_compute_the_same_zone(community):
 # --- outages ---
 
 
-def test_both_relays_queue_while_the_home_is_away(community):
+def test_both_relays_queue_while_home_is_down(community):
     """SPEC 8.9, 8.11."""
     community.stop("hugo")
     words = [send_through(community, relay, f"marta@{HUGO}") for relay in ("ana", "rita")]
@@ -245,7 +245,7 @@ def test_both_relays_queue_while_the_home_is_away(community):
         wait_for_message(community, "hugo", word)
 
 
-def test_neither_has_found_fault_with_the_other(community):
+def test_no_protocol_errors_were_logged(community):
     """SPEC 5.8: pymesh logs each error that it finds or is told of."""
     for name in ("hugo", "rita"):
         for complaint in ("protocol error", "invalid document", "reports an error", "Traceback"):

@@ -49,7 +49,7 @@ BAD_FRAMES = {
 
 
 @pytest.mark.parametrize("name", BAD_FRAMES)
-def test_a_bad_frame_is_told_and_logged(ana, name):
+def test_bad_frame_is_reported_and_logged(ana, name):
     """SPEC 5.4, 5.8."""
     luz = ana.open(LUZ)
     BAD_FRAMES[name](luz)
@@ -57,14 +57,14 @@ def test_a_bad_frame_is_told_and_logged(ana, name):
     ana.wait_for_log("warning", "luz")
 
 
-def test_a_message_of_the_greatest_size_passes(ana):
+def test_accepts_maximum_size_message(ana):
     """SPEC 5.4, 15."""
     luz = ana.open(LUZ)
     luz.send_bytes(unknown_message(session.MESSAGE_BYTES_MAX))
     assert luz.errors() == []
 
 
-def test_a_malformed_message_is_told_and_logged(ana):
+def test_malformed_message_is_reported_and_logged(ana):
     """SPEC 5.8."""
     luz = ana.open(LUZ)
     luz.send_bytes(PING + PING)
@@ -72,7 +72,7 @@ def test_a_malformed_message_is_told_and_logged(ana):
     ana.wait_for_log("warning", "luz")
 
 
-def test_each_message_of_the_vectors_gets_its_verdict(ana):
+def test_message_vectors_get_expected_verdicts(ana):
     """SPEC 4.2, 5.8, 6.1, 13.1, 13.2."""
     for name, (verdict, data) in vectors("messages").items():
         luz = ana.open(LUZ)
@@ -142,7 +142,7 @@ def is_well_formed(data):
     return True
 
 
-def test_each_bound_of_a_message_lies_where_the_text_says(ana):
+def test_message_limits_match_spec(ana):
     """SPEC 3.1, 5.8, 6.1, 6.3."""
     wrong = {}
     for name, (bound, make) in BOUNDS.items():
@@ -153,7 +153,7 @@ def test_each_bound_of_a_message_lies_where_the_text_says(ana):
     assert not wrong
 
 
-def test_both_implementations_agree_on_what_a_domain_is(ana):
+def test_implementations_agree_on_domain_syntax(ana):
     """SPEC 3.1."""
     valid = ["a.b", "1.example", "xn--nxa.example", "a--b.example", "abc--d.example", "a.1b", "a.0xg"]
     invalid = ["example", "a.example.", ".a.example", "a..example", "A.example", "a_b.example", "ñ.example"]
@@ -173,7 +173,7 @@ def test_both_implementations_agree_on_what_a_domain_is(ana):
     assert [domain for domain, data in packed.items() if is_accepted(ana, data)] == valid
 
 
-def test_a_value_of_another_type_is_malformed_in_every_message(ana):
+def test_rejects_wrong_value_type_in_every_message(ana):
     """SPEC 4.2, 5.8: nil in place of each value of each valid vector, and the last value left out."""
     accepted = []
     for name, (verdict, data) in vectors("messages").items():
@@ -185,7 +185,7 @@ def test_a_value_of_another_type_is_malformed_in_every_message(ana):
     assert not accepted
 
 
-def test_a_length_that_promises_gigabytes_is_only_malformed(ana):
+def test_rejects_huge_length_prefix(ana):
     """SPEC 5.8."""
     for head in (b"\xdd", b"\xdf", b"\xc6", b"\xdb", b"\xc9"):
         assert not is_accepted(ana, array(b"\5", head + b"\xff" * 4))
@@ -198,7 +198,7 @@ def forged(signed):
     return signed._replace(data=signed.data[:-1] + bytes([signed.data[-1] ^ 1]))
 
 
-def test_a_bad_signature_is_a_protocol_error(ana):
+def test_bad_signature_is_a_protocol_error(ana):
     """SPEC 4.1, 5.8."""
     card, beacon = forged(LUZ.card()), forged(LUZ.beacon())
     for message in (messages.Card(LUZ.key, card.data), messages.Beacon(beacon.data, 0)):
@@ -206,7 +206,7 @@ def test_a_bad_signature_is_a_protocol_error(ana):
     assert ana.open(LUZ).ask(LUZ) == b""
 
 
-def test_the_signature_is_checked_before_seq(ana):
+def test_signature_is_checked_before_seq(ana):
     """SPEC 4.1, 5.8."""
     luz, old = ana.open(LUZ), LUZ.card()
     luz.send_card(LUZ.card())
@@ -214,7 +214,7 @@ def test_the_signature_is_checked_before_seq(ana):
     assert_protocol_error(luz)
 
 
-def test_a_document_is_not_valid_as_one_of_the_other_kind(ana):
+def test_cards_and_beacons_are_not_interchangeable(ana):
     """SPEC 4.1."""
     assert not is_accepted(ana, messages.encode(messages.Card(LUZ.key, LUZ.beacon().data)))
     assert not is_accepted(ana, messages.encode(messages.Beacon(LUZ.card().data, 0)))
@@ -229,7 +229,7 @@ INVALID_CARDS = {
 
 
 @pytest.mark.parametrize("name", INVALID_CARDS)
-def test_a_signed_but_invalid_card_is_dropped_told_and_logged(ana, name):
+def test_signed_invalid_card_is_dropped_reported_and_logged(ana, name):
     """SPEC 4.3, 4.4, 5.8: the session goes on, and the card freezes nothing."""
     luz, valid = ana.open(LUZ), LUZ.card()
     luz.send_card(INVALID_CARDS[name]())
@@ -240,7 +240,7 @@ def test_a_signed_but_invalid_card_is_dropped_told_and_logged(ana, name):
     assert luz.ask(LUZ) == valid.data
 
 
-def test_a_signed_but_invalid_beacon_is_dropped_and_told(ana):
+def test_signed_invalid_beacon_is_dropped_and_reported(ana):
     """SPEC 4.3, 5.8."""
     for values in ({"queued": 256}, {"seq": 2**63 - 1}, {"reached": {b"abc"}}):
         luz = ana.open(LUZ)
@@ -249,7 +249,7 @@ def test_a_signed_but_invalid_beacon_is_dropped_and_told(ana):
     assert all(LUZ.key not in beacon.data for beacon in ana.open(PAZ).take(messages.Beacon))
 
 
-def test_what_would_not_be_stored_is_dropped_in_silence(ana):
+def test_silently_drops_unwanted_documents(ana):
     """SPEC 5.8, 7.3: the document of an unknown or blocked author even if it is forged."""
     luz, old, current = ana.open(LUZ), LUZ.card(), LUZ.card(ANA, MAL)
     luz.send_card(current)
@@ -269,7 +269,7 @@ def test_what_would_not_be_stored_is_dropped_in_silence(ana):
 @pytest.mark.parametrize(
     "file, kind, author", [("cards", Card, LUZ), ("beacons", Beacon, ANA)], ids=["cards", "beacons"]
 )
-def test_no_invalid_document_of_the_vectors_passes_unnoticed(ana, file, kind, author):
+def test_rejects_invalid_document_vectors(ana, file, kind, author):
     """SPEC 4.2, 5.8. The beacons have ana's own key, and are older than her own, so luz signs them anew."""
     for name, (verdict, data) in vectors(file).items():
         if verdict == "valid" or documents.author_of(data) != author.key:
@@ -287,7 +287,7 @@ def test_no_invalid_document_of_the_vectors_passes_unnoticed(ana, file, kind, au
     assert ana.open(LUZ).ask(LUZ) == b""
 
 
-def test_an_error_is_logged_without_its_control_characters_and_not_answered(ana):
+def test_error_is_logged_without_its_control_characters_and_not_answered(ana):
     """SPEC 5.8, 12.2."""
     luz = ana.open(LUZ)
     luz.send(messages.Error("a complaint\x1b[2J\nof two lines"))
@@ -296,7 +296,7 @@ def test_an_error_is_logged_without_its_control_characters_and_not_answered(ana)
     assert "\x1b" not in line and "of two lines" in line
 
 
-def test_reports_of_a_friend_that_is_no_selected_relay_are_ignored(ana):
+def test_ignores_queue_report_from_unselected_friend(ana):
     """SPEC 5.8, 6.1."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card())

@@ -62,7 +62,7 @@ def test_shares():
     assert len(shares) == 1024 and sum(shares.values()) <= 1
 
 
-def test_whom_an_mx_names():
+def test_member_selection_from_mx_records():
     """SPEC 8.3."""
     records = {(int(preference), host) for preference, host in re.findall(r"MX (\d+) (\S+)\.", rule("8.3"))}
     luz, ana = names.key16(LUZ.key), names.key16(ANA.key)
@@ -72,7 +72,7 @@ def test_whom_an_mx_names():
     assert routes.named_member(tied, {POOL}, {ANA.key}) == ana
 
 
-def test_the_publishers_decision():
+def test_publishers_decision():
     """SPEC 10.4."""
     relays = ("ana", "eva", "paz", "rosa")
     found = {"R": Reach.REACHED, "s": Reach.SILENT, "x": Reach.WRONG_HOST}
@@ -81,7 +81,7 @@ def test_the_publishers_decision():
         assert list(zone.decide(facts).values()) == row[1:5]
 
 
-def test_the_states_of_an_address():
+def test_address_state_transitions():
     """SPEC 11.3."""
     outcomes = (Reach.REACHED, Reach.WRONG_HOST, Reach.SILENT)
     for before, *cells in table_of("11.3"):
@@ -92,7 +92,7 @@ def test_the_states_of_an_address():
     assert State(Reach.REACHED).after(Reach.SILENT, True, 0).reach is Reach.SILENT
 
 
-def test_the_zone(tmp_path):
+def test_zone(tmp_path):
     """SPEC 10.2, 10.5, 10.8."""
     selected = frozenset([names.key16(ANA.key)])
     luz = Card(LUZ.key, 0, "luz", "10.66.0.21", 1, friends=frozenset([ANA.key]), selected=selected)

@@ -13,14 +13,14 @@ pytestmark = pytest.mark.sandbox(seconds=10)
 LATER = list(LATER_VALUES.values())
 
 
-def test_later_values_of_a_hello_and_later_features_are_skipped(ana):
+def test_skips_future_hello_values_and_features(ana):
     """SPEC 5.3, 13.1."""
     hello = array(*packed_values(HELLO._replace(highest_version=9, features=2**64 - 1)), *LATER)
     assert messages.decode_hello(hello).highest_version == 9
     assert ana.open(LUZ, Claim.with_hello(LUZ, hello)).errors() == []
 
 
-def test_a_later_value_of_any_type_is_skipped_in_a_message_and_in_an_entry(ana):
+def test_skips_future_values_of_any_type_in_messages_and_entries(ana):
     """SPEC 13.1: the entry after it is still read."""
     luz = ana.open(LUZ)
     first, second = (packed_values(CardVersion(member.key, *NO_VERSION)) for member in (EVA, PAZ))
@@ -31,7 +31,7 @@ def test_a_later_value_of_any_type_is_skipped_in_a_message_and_in_an_entry(ana):
         assert [card.key for card in luz.take(messages.Card) if not card.data] == [EVA.key, PAZ.key], name
 
 
-def test_later_values_are_skipped_in_every_message(ana):
+def test_skips_future_values_in_every_message(ana):
     """SPEC 13.1."""
     luz = ana.open(LUZ)
     for name, (verdict, data) in vectors("messages").items():
@@ -43,7 +43,7 @@ def test_later_values_are_skipped_in_every_message(ana):
             assert luz.errors() == [], name
 
 
-def test_documents_with_later_values_are_used_and_forwarded_unchanged(ana):
+def test_documents_with_future_values_are_used_and_forwarded_unchanged(ana):
     """SPEC 13.1."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     card = LUZ.sign_packed(Card, packed_values(LUZ.card(software="later 2.0").body) + LATER * 10)
@@ -56,7 +56,7 @@ def test_documents_with_later_values_are_used_and_forwarded_unchanged(ana):
     assert paz.ask(LUZ) == card
 
 
-def test_a_message_of_an_unknown_type_is_ignored_without_being_read(ana):
+def test_message_of_an_unknown_type_is_ignored_without_being_read(ana):
     """SPEC 13.2: also one with a new kind of document, which is not passed on."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     document = LUZ.key + LUZ.identity.sign(b"correomesh later", LUZ.key)
@@ -71,7 +71,7 @@ def test_a_message_of_an_unknown_type_is_ignored_without_being_read(ana):
         assert messages.decode(data) is not None
 
 
-def test_unknown_statuses_are_no_error(ana):
+def test_accepts_unknown_status_codes(ana):
     """SPEC 5.6, 13.2."""
     luz = ana.open(LUZ)
     for code in (99, 2**64 - 1):

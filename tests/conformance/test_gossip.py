@@ -23,7 +23,7 @@ def twins(make):
     return sorted((make(seq=seq, **{flag: value}) for value in (False, True)), key=lambda each: each.version)
 
 
-def test_a_session_begins_with_its_own_card_and_beacon(ana):
+def test_offers_card_and_sends_beacon_at_session_start(ana):
     """SPEC 4.1, 4.2, 6.3, 7.1, 7.4."""
     luz = ana.open(LUZ)
     (entry,) = luz.expect(messages.Have).cards
@@ -39,7 +39,7 @@ def test_a_session_begins_with_its_own_card_and_beacon(ana):
     assert card.body.software == luz.hello.software
 
 
-def test_each_entry_of_a_want_gets_one_card_and_the_beacon_follows(ana):
+def test_answers_each_want_entry_with_card_then_beacon(ana):
     """SPEC 6.3."""
     luz, card, beacon = ana.open(LUZ), LUZ.card(), LUZ.beacon()
     luz.send_beacon(beacon)  # also accepted before its card
@@ -58,7 +58,7 @@ def test_each_entry_of_a_want_gets_one_card_and_the_beacon_follows(ana):
     assert beacon.data in [message.data for message in paz.take(messages.Beacon)]
 
 
-def test_it_asks_only_for_what_is_newer_and_of_a_member(ana):
+def test_requests_only_newer_cards_of_members(ana):
     """SPEC 6.3, 7.3."""
     luz, old, current, of_paz = ana.open(LUZ), LUZ.card(), LUZ.card(), PAZ.card()
     luz.send_card(current)
@@ -69,7 +69,7 @@ def test_it_asks_only_for_what_is_newer_and_of_a_member(ana):
     assert luz.expect(messages.Want).cards == ((LUZ.key, *current.version),)
 
 
-def test_it_asks_for_32_cards_at_most_and_then_waits_for_all_answers(ana):
+def test_requests_at_most_32_cards_at_a_time(ana):
     """SPEC 6.3."""
     luz, keys = ana.open(LUZ), {names.Identity(bytes([number]) * 32).key for number in range(40)}
     luz.send_card(LUZ.card(friends=frozenset({ANA.key, *keys})))
@@ -83,7 +83,7 @@ def test_it_asks_for_32_cards_at_most_and_then_waits_for_all_answers(ana):
     assert {entry.key for entry in (first, *others, *luz.expect(messages.Want).cards)} == keys
 
 
-def test_it_remembers_an_offer_until_its_author_is_introduced(ana):
+def test_remembers_offer_until_author_is_introduced(ana):
     """SPEC 6.3."""
     luz, card = ana.open(LUZ), LUZ.card(ANA, EVA)
     luz.send(offer(EVA.card(LUZ), card))
@@ -92,7 +92,7 @@ def test_it_remembers_an_offer_until_its_author_is_introduced(ana):
     assert [entry.key for entry in luz.expect(messages.Want).cards] == [EVA.key]
 
 
-def test_a_small_card_is_pushed_and_a_large_one_is_offered(ana):
+def test_small_card_is_pushed_and_a_large_one_is_offered(ana):
     """SPEC 5.4, 6.3."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     small, large = LUZ.card(), LUZ.card(domains={f"domain{number}.example" for number in range(10_000)})
@@ -105,7 +105,7 @@ def test_a_small_card_is_pushed_and_a_large_one_is_offered(ana):
 
 
 @pytest.mark.parametrize("kind", [Card, Beacon])
-def test_a_document_can_have_its_greatest_size_and_no_more(ana, kind):
+def test_enforces_document_size_limit(ana, kind):
     """SPEC 4.1, 7.2."""
 
     def padded(size):
@@ -124,7 +124,7 @@ def test_a_document_can_have_its_greatest_size_and_no_more(ana, kind):
     assert (paz.ask(LUZ) if kind is Card else paz.expect_beacon(LUZ)[0].data) == largest.data
 
 
-def test_the_valid_cards_of_the_vectors_are_stored(ana):
+def test_stores_valid_card_vectors(ana):
     """SPEC 4.2, 4.3: from the oldest to the newest."""
     cards = (
         documents.verify(Card, data) for verdict, data in vectors("cards").values() if verdict == "valid"
@@ -140,7 +140,7 @@ def test_the_valid_cards_of_the_vectors_are_stored(ana):
 # --- seq ---
 
 
-def test_the_higher_seq_stays_whatever_the_clock_says(ana):
+def test_higher_seq_wins_regardless_of_clock(ana):
     """SPEC 4.3."""
     luz = ana.open(LUZ)
     for seq in (1, 2**62, 2**62 + documents.now_ms() - 1000):
@@ -149,7 +149,7 @@ def test_the_higher_seq_stays_whatever_the_clock_says(ana):
         assert luz.ask(LUZ) == card.data
 
 
-def test_cards_with_one_seq_converge_on_the_higher_hash(ana):
+def test_cards_with_equal_seq_converge_on_higher_hash(ana):
     """SPEC 4.3, 6.3."""
     luz, paz, (lower, higher) = ana.open(LUZ), ana.open(PAZ), twins(LUZ.card)
     luz.send_card(lower)
@@ -162,7 +162,7 @@ def test_cards_with_one_seq_converge_on_the_higher_hash(ana):
     assert luz.ask(LUZ, lower.version) == higher.data
 
 
-def test_beacons_with_one_seq_converge_on_the_higher_hash(ana):
+def test_beacons_with_equal_seq_converge_on_higher_hash(ana):
     """SPEC 4.3."""
     luz, (lower, higher) = ana.open(LUZ), twins(LUZ.beacon)
     for beacon in (lower, higher, lower):
@@ -172,7 +172,7 @@ def test_beacons_with_one_seq_converge_on_the_higher_hash(ana):
 
 
 @pytest.mark.parametrize("ahead_ms", [86_400_000, 2**62 - 1000], ids=["a-day-ahead", "at-the-limit"])
-def test_a_newer_document_with_its_own_key_is_outbid(ana, ahead_ms):
+def test_supersedes_newer_document_signed_with_its_key(ana, ahead_ms):
     """SPEC 4.3: and the new `seq` is one that others accept."""
     luz, seq = ana.open(LUZ), documents.now_ms() + ahead_ms
     luz.send_card(ANA.card(LUZ, seq=seq, name="clone"))
@@ -183,14 +183,14 @@ def test_a_newer_document_with_its_own_key_is_outbid(ana, ahead_ms):
     assert not beacon.body.draining and documents.is_seq_plausible(beacon.body.seq)
 
 
-def test_an_offer_of_its_own_newer_card_is_taken_up(ana):
+def test_fetches_and_supersedes_newer_copy_of_its_card(ana):
     """SPEC 4.3, 12.1: so a member that has lost its state learns its last `seq`."""
     luz, lost = ana.open(LUZ), ANA.card(LUZ, seq=documents.now_ms() + 86_400_000)
     luz.supply(lost)
     luz.expect_card(ANA, lambda card: card.version > lost.version)
 
 
-def test_of_a_flood_the_newest_is_accepted_in_the_end(ana):
+def test_eventually_accepts_newest_document_in_flood(ana):
     """SPEC 7.3."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     for _ in range(50):
@@ -203,7 +203,7 @@ def test_of_a_flood_the_newest_is_accepted_in_the_end(ana):
 # --- members ---
 
 
-def test_a_member_is_admitted_only_if_both_cards_agree(ana):
+def test_member_is_admitted_only_if_both_cards_agree(ana):
     """SPEC 7.1, 7.3: eva is a candidate at first, and introduces nobody."""
     luz, one_sided, of_teo = ana.open(LUZ), EVA.card(TEO), TEO.card(EVA)
     luz.send_card(LUZ.card(ANA, EVA))
@@ -217,7 +217,7 @@ def test_a_member_is_admitted_only_if_both_cards_agree(ana):
     assert [ana.wait_for_member(name)["distance"] for name in ("luz", "eva", "teo")] == [1, 2, 3]
 
 
-def test_nothing_of_a_candidate_is_passed_on_until_it_is_admitted(ana):
+def test_does_not_forward_candidate_documents_until_admitted(ana):
     """SPEC 7.3."""
     luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), EVA.beacon()
     luz.send_card(LUZ.card(ANA, EVA))
@@ -234,7 +234,7 @@ def test_nothing_of_a_candidate_is_passed_on_until_it_is_admitted(ana):
     paz.expect_beacon(EVA)
 
 
-def test_a_blocked_key_is_not_admitted_and_introduces_nobody(ana):
+def test_blocked_key_is_not_admitted_and_cannot_introduce_members(ana):
     """SPEC 7.1: teo, whom the same card introduces, is."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, MAL, TEO))
@@ -246,7 +246,7 @@ def test_a_blocked_key_is_not_admitted_and_introduces_nobody(ana):
     assert not {"mal", "eva"} & ana.members().keys()
 
 
-def test_a_card_of_another_community_does_not_enter_through_a_friend(ana):
+def test_rejects_forwarded_card_from_another_community(ana):
     """SPEC 4.4: one without a pool does."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, EVA, TEO))
@@ -260,7 +260,7 @@ def test_a_card_of_another_community_does_not_enter_through_a_friend(ana):
 # --- ages ---
 
 
-def test_a_beacon_is_forwarded_to_the_others_and_grows_older(ana):
+def test_forwards_beacon_with_increasing_age(ana):
     """SPEC 6.3, 7.4."""
     luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
     began = time.monotonic()
@@ -273,7 +273,7 @@ def test_a_beacon_is_forwarded_to_the_others_and_grows_older(ana):
     assert 101_000 <= age_ms <= 101_000 + 1000 * (time.monotonic() - began)
 
 
-def test_the_greatest_age_does_not_wrap_around(ana):
+def test_maximum_age_does_not_wrap(ana):
     """SPEC 7.4."""
     luz = ana.open(LUZ)
     luz.send_beacon(LUZ.beacon(), age_ms=2**32 - 1)
@@ -282,7 +282,7 @@ def test_the_greatest_age_does_not_wrap_around(ana):
     assert ana.open(PAZ).expect_beacon(LUZ)[1] == 2**32 - 1
 
 
-def test_the_lowest_age_counts_but_none_below_the_first_arrival(ana):
+def test_uses_lowest_age_but_at_least_time_since_first_arrival(ana):
     """SPEC 7.4."""
     luz, paz, beacon = ana.open(LUZ), ana.open(PAZ), LUZ.beacon()
     luz.send_beacon(beacon, age_ms=1_000_000)

@@ -112,13 +112,13 @@ def relayed(server):
 # --- TLS ---
 
 
-def test_the_card_selects_the_friends_who_offer_to_relay(home):
+def test_card_selects_the_friends_who_offer_to_relay(home):
     """SPEC 9.8."""
     assert home.card.selected == {names.key16(member.key) for member in PUBLIC}
     assert home.card.domains == {DOMAIN}
 
 
-def test_others_are_dropped_without_a_greeting(home):
+def test_drops_non_relays_without_greeting(home):
     """SPEC 9.1: a friend who is not selected, an unknown key at a relay's address, and no certificate."""
     for key, address in ((home.keys[ROSA], ROSA.address), (home.keys[EVA], LUZ.address), (None, LUZ.address)):
         with smtp.Client(ANA.address, home.card.home_port, address) as client, pytest.raises(OSError):
@@ -126,7 +126,7 @@ def test_others_are_dropped_without_a_greeting(home):
             client.reply()
 
 
-def test_only_the_key_counts(home):
+def test_authenticates_by_key_only(home):
     """SPEC 9.1: not the source address, and not SNI."""
     with smtp.Client(ANA.address, home.card.home_port, EVA.address) as client:
         assert client.start_tls(home.keys[LUZ], "anything.example") == home.card.home_pins[0]
@@ -149,7 +149,7 @@ def test_tls_1_2_is_enough(home):
 # --- SMTP ---
 
 
-def test_it_offers_these_extensions_and_no_other(home):
+def test_offers_exactly_the_specified_extensions(home):
     """SPEC 9.2, 15."""
     with home.session() as client:
         offered = client.command("EHLO mail.luz.example").lines[1:]
@@ -172,14 +172,14 @@ def test_it_offers_these_extensions_and_no_other(home):
         (["MAIL FROM:<>", f"RCPT TO:<{MARTA}>", f"RCPT TO:<mesh-canary@{DOMAIN}>"], "452 4.5.3"),
     ],
 )
-def test_a_relays_mistake_is_never_final(home, commands, expected):
+def test_relay_protocol_errors_are_temporary(home, commands, expected):
     """SPEC 9.2."""
     with home.session() as client:
         assert client.command(*commands[:-1] or ["NOOP"]).is_positive
         assert codes(client.command(commands[-1])) == expected
 
 
-def test_the_twentieth_mistake_ends_the_session(home):
+def test_twentieth_error_ends_session(home):
     """SPEC 9.2."""
     with home.session() as client:
         assert [codes(client.command("WHAT")) for _ in range(20)] == ["451 4.5.1"] * 19 + ["421 4.7.0"]
@@ -220,7 +220,7 @@ def test_each_live_recipient_gets_the_servers_verdict(home, server):
     ],
     ids=["accepted", "deferred", "closing", "refused", "unknown-user"],
 )
-def test_only_a_client_that_waits_hears_a_refusal(home, server, step, reply, live, queued):
+def test_only_live_client_receives_rejection(home, server, step, reply, live, queued):
     """SPEC 9.2, 9.6."""
     server.replies[step] = f"{reply} Because"
     for source, verdict in (("LIVE", live), ("REMOTE", queued)):
@@ -228,7 +228,7 @@ def test_only_a_client_that_waits_hears_a_refusal(home, server, step, reply, liv
             assert codes(deliver(client, source)).startswith(verdict)
 
 
-def test_it_does_not_answer_before_the_server_has(home, server):
+def test_replies_only_after_mail_server(home, server):
     """SPEC 9.6."""
     answered = threading.Event()
 
@@ -242,7 +242,7 @@ def test_it_does_not_answer_before_the_server_has(home, server):
         assert deliver(client).code == 250 and answered.is_set()
 
 
-def test_the_original_client_holds_for_one_transaction(home, server):
+def test_xforward_applies_to_one_transaction(home, server):
     """SPEC 9.3, 9.4: after it, the public address in the relay's card stands in."""
     with home.session() as client:
         assert client.command(f"XFORWARD ADDR={CLIENT} LATER=1", "XFORWARD HELO=mx+2Dout.example").is_positive
@@ -266,7 +266,7 @@ def test_only_crlf_dot_crlf_ends_a_message(home, server):
 # --- canaries ---
 
 
-def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
+def test_accepts_canary_without_passing_it_to_mail_server(home, server):
     """SPEC 11.4."""
     server.replies["RCPT TO:<mesh-canary"] = "550 5.1.1 Unknown"
     for local_part in canary.LOCAL_PARTS:
@@ -279,7 +279,7 @@ def test_a_canary_is_accepted_unasked_and_passed_to_nobody(home, server):
 # --- the end of a relay ---
 
 
-def test_a_former_relay_stays_admitted_until_it_is_blocked(home):
+def test_former_relay_stays_admitted_until_it_is_blocked(home):
     """SPEC 9.1: then also in a session that is open."""
     paz = home.announce(PAZ, relays=False)
     paz.expect_card(ANA, lambda card: names.key16(PAZ.key) not in card.body.selected)

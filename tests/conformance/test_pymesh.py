@@ -24,7 +24,7 @@ def verdict_of(decode, data):
         return "invalid"
 
 
-def test_keys_have_the_text_of_the_specification():
+def test_key_encoding_matches_spec():
     """SPEC 3.3, 14."""
     assert names.key_text(LUZ.key) == "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
     assert names.parse_key("fgwlvykbxtfpbmrodkkngtily43b4utnbp7bfsexss6jgiuwnxlse5pxdq") == ANA.key
@@ -37,7 +37,7 @@ def test_each_vector_gets_its_verdict(file):
     assert found == {name: verdict for name, (verdict, _) in vectors(file).items()}
 
 
-def test_what_is_read_is_written_as_the_same_bytes():
+def test_encoding_round_trips():
     """SPEC 4.2."""
     for file, name, author in (("cards", "luz", LUZ), ("beacons", "ana", ANA)):
         _, data = vectors(file)[name]
@@ -54,7 +54,7 @@ def side(member, static, ephemeral):
     return noise.Handshake(member is LUZ, credentials.static, bytes([ephemeral]) * 32), credentials.proof()
 
 
-def test_the_handshake_has_the_bytes_of_the_vectors():
+def test_handshake_matches_vectors():
     """SPEC 5.2, 5.4, 5.5."""
     (luz, luz_proof), (ana, ana_proof) = side(LUZ, 1, 2), side(ANA, 3, 4)
     turns = (("first", luz, ana, b""), ("second", ana, luz, ana_proof), ("third", luz, ana, luz_proof))
@@ -65,7 +65,7 @@ def test_the_handshake_has_the_bytes_of_the_vectors():
 
 
 @pytest.mark.parametrize("name", [name for name in FRAMES if name.startswith("second-")])
-def test_an_invalid_handshake_fails(name):
+def test_invalid_handshake_fails(name):
     """SPEC 5.2."""
     luz, _ = side(LUZ, 1, 2)
     luz.write(b"")

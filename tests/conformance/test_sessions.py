@@ -29,7 +29,7 @@ pytestmark = pytest.mark.namespaces(seconds=15)
 OTHER_POOLS = frozenset(["mx.other.example"])
 
 
-def test_the_responder_proves_its_key_and_says_what_it_speaks(ana):
+def test_responder_proves_key_and_announces_features(ana):
     """SPEC 5.2, 5.3, 5.5."""
     peer = ana.open(LUZ)
     assert peer.key == ANA.key
@@ -38,7 +38,7 @@ def test_the_responder_proves_its_key_and_says_what_it_speaks(ana):
     assert peer.hello.software.startswith("meshd ")
 
 
-def test_the_static_key_is_one_for_all_sessions_and_new_at_each_start(ana):
+def test_static_key_is_shared_by_sessions_and_changes_on_restart(ana):
     """SPEC 5.2."""
     before = ana.open(LUZ).static
     assert ana.open(PAZ).static == before
@@ -53,7 +53,7 @@ def test_only_the_key_authenticates(ana):
     assert ana.call(LUZ, EVA.credentials).refusal() == Reason.NOT_A_FRIEND
 
 
-def test_the_payload_of_message_1_is_ignored(ana):
+def test_payload_of_message_1_is_ignored(ana):
     """SPEC 5.2."""
     peer, handshake = ana.connect(LUZ), noise.Handshake(True, LUZ.credentials.static, os.urandom(32))
     peer.send_frame(handshake.write(b"of a later version"))
@@ -78,13 +78,13 @@ BAD_PROOFS = {
 
 
 @pytest.mark.parametrize("name", BAD_PROOFS)
-def test_a_bad_proof_closes_the_connection(ana, name):
+def test_bad_proof_closes_the_connection(ana, name):
     """SPEC 5.2, 5.8."""
     assert ana.call(LUZ, BAD_PROOFS[name]).last_words() == []
     ana.wait_for_log("rejected", LUZ.address)
 
 
-def test_a_bad_first_message_closes_the_connection(ana):
+def test_bad_first_message_closes_the_connection(ana):
     """SPEC 5.8: it is too short, or has a key of low order."""
     for frame in (b"", bytes(range(31)), bytes(32)):
         peer = ana.connect(LUZ)
@@ -93,7 +93,7 @@ def test_a_bad_first_message_closes_the_connection(ana):
             peer.receive_frame()
 
 
-def test_each_hello_of_the_vectors_gets_its_verdict(ana):
+def test_hello_vectors_get_expected_verdicts(ana):
     """SPEC 5.3, 5.8, 13.1."""
     for name, (verdict, hello) in vectors("hellos").items():
         peer = ana.call(LUZ, Claim.with_hello(LUZ, hello))
@@ -114,19 +114,19 @@ def test_each_hello_of_the_vectors_gets_its_verdict(ana):
     ],
     ids=["blocked", "no-friend", "later-version", "earlier-version", "other-community"],
 )
-def test_a_refusal_has_the_first_reason_that_applies_and_nothing_else(ana, member, hello, reason):
+def test_refusal_carries_only_first_applicable_reason(ana, member, hello, reason):
     """SPEC 5.5, 5.6, 13.3."""
     assert ana.call(member, **hello).last_words() == [(reason,)]
 
 
-def test_one_common_version_and_one_common_pool_or_none_are_enough(ana):
+def test_accepts_overlapping_versions_and_overlapping_or_empty_pools(ana):
     """SPEC 4.4, 5.3."""
     assert ana.open(LUZ, lowest_version=0, highest_version=2**32 - 1).errors() == []
     assert ana.open(PAZ, pools=OTHER_POOLS | {POOL}).errors() == []
     assert ana.open(ROSA, pools=frozenset()).errors() == []
 
 
-def test_a_friends_friend_is_admitted_but_gets_no_session(ana):
+def test_friends_friend_is_admitted_but_gets_no_session(ana):
     """SPEC 5.6, 7.1."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, EVA))
@@ -136,7 +136,7 @@ def test_a_friends_friend_is_admitted_but_gets_no_session(ana):
 
 
 @pytest.mark.parametrize("features", [messages.features(messages.MANDATORY), 0])
-def test_a_peer_gets_no_message_that_it_does_not_handle(ana, features):
+def test_sends_only_messages_that_peer_supports(ana, features):
     """SPEC 5.3: here, ERROR. PING and REFUSE come whatever the features say."""
     luz = ana.open(LUZ, features=features)
     luz.send_bytes(b"\x90")
@@ -147,7 +147,7 @@ def test_a_peer_gets_no_message_that_it_does_not_handle(ana, features):
 # --- a session that is up ---
 
 
-def test_a_session_ends_when_the_friendship_does(ana):
+def test_session_ends_when_the_friendship_does(ana):
     """SPEC 5.5, 5.6."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     ana.set_friends([ROSA], blocked=[PAZ])
@@ -155,7 +155,7 @@ def test_a_session_ends_when_the_friendship_does(ana):
     assert (luz.refusal(), paz.refusal()) == (Reason.NOT_A_FRIEND, Reason.BLOCKED)
 
 
-def test_an_agent_that_stops_says_so(ana):
+def test_sends_stopping_on_shutdown(ana):
     """SPEC 5.5."""
     luz = ana.open(LUZ)
     ana.stop()
@@ -170,7 +170,7 @@ def test_any_refusal_ends_the_session_and_gets_no_answer(ana):
         assert not {type(message) for message in luz.last_words()} & {messages.Refuse, messages.Error}
 
 
-def test_a_message_can_come_in_fragments_of_one_byte(ana):
+def test_message_can_come_in_fragments_of_one_byte(ana):
     """SPEC 5.4."""
     luz, card = ana.open(LUZ), LUZ.card()
     luz.send_bytes(messages.encode(messages.Card(LUZ.key, card.data)), fragment_bytes=1)
@@ -180,7 +180,7 @@ def test_a_message_can_come_in_fragments_of_one_byte(ana):
 # --- meshd as the initiator ---
 
 
-def test_the_initiator_proves_its_key_and_waits_for_the_ping(stopped):
+def test_initiator_proves_its_key_and_waits_for_the_ping(stopped):
     """SPEC 5.1, 5.2, 5.5."""
     listener = stopped.listen(LUZ)
     stopped.start()
@@ -191,7 +191,7 @@ def test_the_initiator_proves_its_key_and_waits_for_the_ping(stopped):
     luz.expect(messages.Have)
 
 
-def test_the_initiator_takes_no_other_message_for_the_ping(stopped):
+def test_initiator_requires_ping_first(stopped):
     """SPEC 5.5, 5.8."""
     listener = stopped.listen(LUZ)
     stopped.start()
@@ -200,7 +200,7 @@ def test_the_initiator_takes_no_other_message_for_the_ping(stopped):
     assert luz.refusal() == Reason.PROTOCOL_ERROR
 
 
-def test_the_initiator_does_not_tell_another_key_who_it_is(stopped):
+def test_initiator_hides_identity_from_unexpected_key(stopped):
     """SPEC 5.2: not even another friend."""
     listener = stopped.listen(LUZ)
     stopped.start()
@@ -216,7 +216,7 @@ def test_the_initiator_does_not_tell_another_key_who_it_is(stopped):
     ],
     ids=["version", "community"],
 )
-def test_the_initiator_refuses_too(stopped, hello, reason):
+def test_initiator_refuses_incompatible_peer(stopped, hello, reason):
     """SPEC 5.5, 5.6."""
     listener = stopped.listen(LUZ)
     stopped.start()
@@ -225,7 +225,7 @@ def test_the_initiator_refuses_too(stopped, hello, reason):
     assert luz.last_words() == [(reason,)]
 
 
-def test_a_card_can_change_the_port_that_is_dialled_but_not_the_host(ana):
+def test_card_can_change_dialed_port_but_not_host(ana):
     """SPEC 5.1."""
     elsewhere, port = EVA.address, 10656
     decoy, listener = ana.listen(LUZ, elsewhere, port), ana.listen(LUZ, port=port)
@@ -239,7 +239,7 @@ def test_a_card_can_change_the_port_that_is_dialled_but_not_the_host(ana):
 # --- two sessions ---
 
 
-def test_of_two_sessions_that_one_side_has_initiated_the_later_stays(ana):
+def test_newer_session_from_same_initiator_wins(ana):
     """SPEC 5.7."""
     for member in (LUZ, PAZ):
         earlier, later = ana.open(member), ana.open(member)
@@ -256,7 +256,7 @@ def dialled_by_meshd(stopped, member):
 
 @pytest.mark.parametrize("is_meshds_first", [True, False], ids=["meshd-first", "friend-first"])
 @pytest.mark.parametrize("member", [LUZ, PAZ], ids=["lower-key", "higher-key"])
-def test_of_crossing_sessions_that_of_the_lower_key_stays(stopped, member, is_meshds_first):
+def test_lower_key_wins_simultaneous_open(stopped, member, is_meshds_first):
     """SPEC 5.7."""
     assert LUZ.key < ANA.key < PAZ.key
     meshds = dialled_by_meshd(stopped, member)
@@ -272,7 +272,7 @@ def test_of_crossing_sessions_that_of_the_lower_key_stays(stopped, member, is_me
     assert stays.errors() == []
 
 
-def test_a_friend_that_has_restarted_replaces_its_old_session(stopped):
+def test_friend_that_has_restarted_replaces_its_old_session(stopped):
     """SPEC 5.7: although its key is the higher one."""
     old = dialled_by_meshd(stopped, PAZ)
     old.send(messages.Ping())

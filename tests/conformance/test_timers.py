@@ -15,7 +15,7 @@ pytestmark = pytest.mark.sandbox(seconds=100)
 SLACK_SECONDS = 1  # for the resolution of meshd's timers
 
 
-def test_a_silent_peer_is_pinged_and_then_dropped(ana):
+def test_silent_peer_is_pinged_and_then_dropped(ana):
     """SPEC 5.5."""
     began = time.monotonic()
     luz = ana.open(LUZ)

@@ -58,7 +58,7 @@ def look_up(world, domain):
     return [f"mx {record['preference']} {record['host']}" for record in answer["records"]]
 
 
-def test_a_hijacked_delegation_ends_when_the_parent_is_restored(world):
+def test_hijacked_delegation_ends_when_the_parent_is_restored(world):
     hoster, thief, domain = world["hoster"], world["thief"], "hijacked.example"
     serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"@ NS evil\nevil A {thief.public}\n@ MX 10 {FORGED_MX}.")
@@ -71,7 +71,7 @@ def test_a_hijacked_delegation_ends_when_the_parent_is_restored(world):
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 
-def test_a_hijacked_address_of_a_name_server_ends_when_it_is_restored(world):
+def test_recovers_from_hijacked_name_server_address(world):
     """The name server is in a provider's zone, so the referral has no glue."""
     hoster, thief, domain = world["hoster"], world["thief"], "customer.example"
     serve(hoster, domain, f"@ NS ns.provider.net.\n@ MX 10 {TRUE_MX}.")
@@ -87,7 +87,7 @@ def test_a_hijacked_address_of_a_name_server_ends_when_it_is_restored(world):
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 
-def test_a_subdomain_without_a_zone_is_asked_of_its_parent(world):
+def test_looks_up_undelegated_subdomain_in_parent_zone(world):
     hoster, domain = world["hoster"], "parent.example"
     serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\nlists.a MX 10 {TRUE_MX}.")
     delegate(world, domain, ns=hoster.public)
@@ -95,7 +95,7 @@ def test_a_subdomain_without_a_zone_is_asked_of_its_parent(world):
     assert look_up(world, domain) == []
 
 
-def test_name_servers_that_disagree_decide_nothing(world):
+def test_disagreeing_name_servers_give_no_quorum(world):
     hoster, thief, domain = world["hoster"], world["thief"], "split.example"
     servers = f"@ NS a\n@ NS b\na A {hoster.public}\nb A {thief.public}\n"
     serve(hoster, domain, f"{servers}@ MX 10 {TRUE_MX}.")
@@ -104,7 +104,7 @@ def test_name_servers_that_disagree_decide_nothing(world):
     assert look_up(world, domain) == ["no-quorum servers-disagree"]
 
 
-def test_a_name_server_at_a_private_address_is_not_asked(world):
+def test_skips_name_server_with_private_address(world):
     """Otherwise whoever claims a domain could make its relays connect into their LAN and VPN."""
     thief, domain = world["thief"], "inside.example"
     serve(thief, domain, f"@ NS ns\nns A {thief.vpn}\n@ MX 10 {FORGED_MX}.")
@@ -112,7 +112,7 @@ def test_a_name_server_at_a_private_address_is_not_asked(world):
     assert look_up(world, domain) == [f"no-answer private-address ns.{domain}"]
 
 
-def test_a_large_mx_set_is_complete_or_an_error(world):
+def test_large_mx_set_is_complete_or_an_error(world):
     hoster, domain = world["hoster"], "large.example"
     records = [f"forty MX {n} mx{n}.{domain}." for n in range(40)]
     records += [f"hundred MX {n} mx{n}.{domain}." for n in range(100)]
@@ -122,13 +122,13 @@ def test_a_large_mx_set_is_complete_or_an_error(world):
     assert [line.split()[0] for line in look_up(world, f"hundred.{domain}")] == ["malformed"]
 
 
-def test_name_servers_that_refer_to_each_other_end_the_lookup(world):
+def test_referral_loop_terminates(world):
     loop = "one.example. NS ns.two.example.\ntwo.example. NS ns.one.example."
     world.set_zone("example", f"ns.example. A {REGISTRAR}\n{loop}")
     assert look_up(world, "one.example") == ["no-answer no-address ns.two.example"]
 
 
-def test_a_lost_datagram_is_no_outage_of_a_name_server(world):
+def test_lost_datagram_does_not_mark_name_server_down(world):
     ana, hoster, pool = world["ana"], world["hoster"], "lossy.example"
     serve(hoster, pool, f"@ NS ns\nns A {hoster.public}")
     delegate(world, pool, ns=hoster.public)
@@ -157,7 +157,7 @@ def test_domain_add_refuses_a_friends_domain(world):
     assert "lame.example" in ana.sh("meshctl domain list")
 
 
-def test_deferred_domains_are_reported_if_their_mx_leads_here(world):
+def test_reports_deferred_domains_whose_mx_points_here(world):
     """SPEC 8.7"""
     ana, hoster = world["ana"], world["hoster"]
     records = {

@@ -56,7 +56,7 @@ def test_idle_connections_neither_use_up_descriptors_nor_shut_out_the_secondary(
             connection.close()
 
 
-def test_a_seized_name_server_shows_in_the_delegation_job(c):
+def test_delegation_job_detects_compromised_name_server(c):
     """The thief changes only the addresses of luz's name. The serial and all other records stay."""
     ana, name = c["ana"], c.mx("luz")
     records = [record for record in transfer(ana) if not re.match(rf"{name}\.\s.*\sA\s", record)]
@@ -69,7 +69,7 @@ def test_a_seized_name_server_shows_in_the_delegation_job(c):
     assert pool["servers"][-1]["own_addresses"] == [THIEF, THIEF6]
 
 
-def test_a_seized_name_server_shows_in_the_status(c):
+def test_status_reports_compromised_name_server(c):
     def is_diagnosed():
         diagnosis = c.query("luz", "check")["domains"][0].get("diagnosis") or {}
         assert diagnosis.get("code") == "ns_misleads", diagnosis

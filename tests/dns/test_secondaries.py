@@ -153,7 +153,7 @@ def test_each_secondary_transfers_the_zone(c):
         machine.sh("meshctl setup publisher --dry-run")
 
 
-def test_the_printed_records_delegate_the_pool(c):
+def test_printed_records_delegate_the_pool(c):
     """From then on every name in the pool has at least its publisher's address."""
     c.set_zone(POOL_PARENT, "".join(c.delegation.values()))
 
@@ -183,7 +183,7 @@ def test_each_secondary_serves_signatures_and_denials_that_verify(c):
         )
 
 
-def test_a_change_is_served_at_once(c):
+def test_changes_propagate_promptly(c):
     """NOTIFY does that; the SOA's refresh would take up to a minute. The bound allows for a busy machine."""
     published, lag, waiting = {}, dict.fromkeys(UNITS, 0), dict(c.members)
 
@@ -235,7 +235,7 @@ def test_knot_and_bind_stay_in_sync_with_a_full_disk(c):
     restart(f"umount --lazy {directories}")
 
 
-def test_the_primary_answers_only_for_the_pool_and_only_on_loopback(c):
+def test_primary_answers_only_for_the_pool_and_only_on_loopback(c):
     ana = c["ana"]
     assert serial(ana, *PRIMARY, "+tcp") and serial(ana, *PRIMARY, "+notcp")
     for question in (("example", "SOA"), ("example", "AXFR"), (".", "NS"), (POOL, "NS")):
@@ -245,7 +245,7 @@ def test_the_primary_answers_only_for_the_pool_and_only_on_loopback(c):
     assert c.external.run(*from_outside, check=False).startswith(";;")
 
 
-def test_secondaries_go_on_without_meshd(c):
+def test_secondaries_keep_serving_without_meshd(c):
     """Also after a restart. No other user can take meshd's port meanwhile."""
     bind = f'import socket; socket.create_server(("127.0.0.1", {XFR_PORT}))'
     control_meshd("stop", c.members.values())
@@ -257,7 +257,7 @@ def test_secondaries_go_on_without_meshd(c):
         assert wait_until(f"{UNITS[name]} serves its copy", serial, machine) == before
 
 
-def test_a_publisher_that_hears_nobody_waits_a_minute(c):
+def test_isolated_publisher_waits_a_minute_before_serving(c):
     """Meanwhile the secondary serves its last copy (SPEC 10.6)."""
     ana = c["ana"]
     before, start = serial(ana), time.monotonic()
@@ -279,7 +279,7 @@ def test_a_publisher_that_hears_nobody_waits_a_minute(c):
         wait_until(f"{machine.name}'s meshd serves a zone", serial, machine, *PRIMARY)
 
 
-def test_a_serial_from_the_future_is_overtaken(c):
+def test_serial_from_the_future_is_overtaken(c):
     """A wrong clock or another primary leaves one. Two secondaries start only after meshd."""
     future = int(time.time()) + 10 * 86400
     zone = "\n".join(ask(c["ana"], *PRIMARY, POOL, "AXFR")[1:-1])
@@ -324,7 +324,7 @@ def test_no_name_disappears_when_meshd_loses_its_disk(c):
     wait_until("rosa's zone is as before", is_back)
 
 
-def test_a_publisher_is_restored_from_its_backup(c):
+def test_publisher_is_restored_from_its_backup(c):
     """Of luz only the file of `meshctl backup` is left. PowerDNS is installed anew."""
     luz = c["luz"]
     luz.sh("meshctl backup /var/home/copy")
@@ -363,14 +363,14 @@ def test_two_pools_have_the_same_content(c):
         machine.sh(f"sed -i '/^pool {second}/d' {CONF}")
 
 
-def test_a_single_name_server_is_a_warning(c):
+def test_single_name_server_is_a_warning(c):
     c.set_zone(POOL_PARENT, c.delegation["ana"])
     for name in ("ana", "luz"):
         c[name].sh("meshctl check")
         wait_until(f"{name} is warned", has_warning, c, name, "single_name_server", interval=1)
 
 
-def test_a_silent_name_server_is_a_warning_until_the_doctors_remedy(c):
+def test_warns_about_silent_name_server_until_fixed(c):
     c.set_zone(POOL_PARENT, c.delegation["ana"] + c.delegation["paz"])
     c["paz"].sh("kill -STOP $(cat /run/named.pid)")
     c["ana"].sh("meshctl check")
@@ -396,7 +396,7 @@ def corrected_delegation(advice):
     return "\n".join(sorted(corrected))
 
 
-def test_setup_names_each_mistake_in_the_parent_zone(c):
+def test_setup_reports_each_delegation_mistake(c):
     host = c.delegation["ana"].split()[2]
     servers = (host.rstrip("."), f"NAME.{POOL}.", host, "ns.example.")
     mistakes = "".join(f"{POOL}. NS {server}\n" for server in servers) + f"{host} A 203.0.113.99\n"
@@ -435,7 +435,7 @@ def test_one_server_may_hold_the_pool_and_its_parent(c):
         wait_until(f"{name} has both NS records", lambda m: c.dig(POOL, "NS", m.public) == hosts, c[name])
 
 
-def test_a_thousand_members_fit(c, build):
+def test_serves_zone_with_1000_members(c, build):
     """The transfer has several messages, and no RRset is too large for any secondary."""
     state_db = f"{sandbox.SCRATCH}/state.db"
     friends = sandbox.run(build.path("tests/dns/large-community"), state_db, "1000").stdout

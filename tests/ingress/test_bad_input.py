@@ -26,7 +26,7 @@ def fill_disk():
     sandbox.run("dd", "if=/dev/zero", f"of={rig.STATE}/ballast", "bs=1M", check=False)
 
 
-def test_no_recipient_leads_to_an_outsider(home, server):
+def test_recipient_cannot_route_to_external_domain(home, server):
     """SPEC 9.5"""
     for recipient in [
         "<victim@far.test>",
@@ -51,7 +51,7 @@ def test_no_recipient_leads_to_an_outsider(home, server):
     assert not recipients_seen(server)
 
 
-def test_no_address_keeps_a_message_at_the_relay(home, server):
+def test_quarantines_queued_mail_with_unsafe_address(home, server):
     session = home.connect()
     for local_part in ("a" * 2000, '"a\vb"'):
         assert session.send(sender=f"<{local_part}@out.test>").startswith("250")
@@ -67,7 +67,7 @@ def test_routes_and_dsn_parameters_are_dropped(home, server):
     assert server.deliveries[0].commands[1:3] == ["MAIL FROM:<x@out.test>", "RCPT TO:<luz@luz.test>"]
 
 
-def test_a_helo_name_injects_no_command(home, server):
+def test_helo_name_injects_no_command(home, server):
     session = home.connect()
     session.command(f"XFORWARD ADDR={rig.CLIENT} HELO=x+0D+0ARCPT+20TO:<victim@far.test>")
     for line in ("MAIL FROM:<>", "RCPT TO:<luz@luz.test>", "DATA", "x\r\n."):
@@ -75,7 +75,7 @@ def test_a_helo_name_injects_no_command(home, server):
     assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (rig.CLIENT, "EHLO unknown")
 
 
-def test_no_line_end_begins_a_second_message(home, server):
+def test_prevents_smtp_smuggling(home, server):
     """SPEC 9.5"""
     session = home.connect()
     ends = [
@@ -105,7 +105,7 @@ def test_memory_does_not_grow_with_the_message(home, server):
     assert home.peak_memory_kib() - before < 10_000
 
 
-def test_a_message_cut_short_never_reaches_the_server(home, server):
+def test_message_cut_short_never_reaches_the_server(home, server):
     session = home.connect()
     session.begin()
     session.socket.sendall(b"Subject: half\r\n")
@@ -114,7 +114,7 @@ def test_a_message_cut_short_never_reaches_the_server(home, server):
     assert not any("DATA" in dialogue.commands for dialogue in server.dialogues)
 
 
-def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
+def test_does_not_acknowledge_before_mail_server(home, server):
     """SPEC 9.6"""
 
     def crash():
@@ -127,7 +127,7 @@ def test_the_relay_hears_nothing_before_the_server_has_answered(home, server):
     assert not list(rig.STATE.glob("quarantine/tmp/*"))
 
 
-def test_a_slow_server_holds_up_no_other_message(home, server):
+def test_slow_delivery_does_not_block_others(home, server):
     is_released = threading.Event()
     server.replies = {"RCPT TO:<slow@": lambda: is_released.wait() and "250 Ok"}
     with ThreadPoolExecutor() as threads:
@@ -138,7 +138,7 @@ def test_a_slow_server_holds_up_no_other_message(home, server):
         assert slow.result().startswith("250")
 
 
-def test_a_full_disk_defers(home, server):
+def test_full_disk_defers(home, server):
     session = home.connect()
     fill_disk()
     assert session.send().startswith("452")
@@ -148,7 +148,7 @@ def test_a_full_disk_defers(home, server):
     assert session.send().startswith("250")
 
 
-def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
+def test_message_that_cannot_be_quarantined_is_deferred(home, server):
     """SPEC 9.7"""
 
     def refuse():
@@ -161,7 +161,7 @@ def test_a_message_that_cannot_be_quarantined_is_deferred(home, server):
 
 
 @pytest.mark.sandbox(seconds=180)
-def test_a_flood_displaces_only_itself(home, server):
+def test_flood_evicts_only_its_own_messages(home, server):
     def flood(host):
         session = home.connect()
         return {session.send(client=f"203.0.113.{host}") for _ in range(2500)}
@@ -191,7 +191,7 @@ def real_disk(home, build):
 
 
 @pytest.mark.sandbox(seconds=20)
-def test_a_message_for_many_is_stored_synced_and_counted_once(home, server, real_disk):
+def test_multi_recipient_message_is_stored_synced_and_counted_once(home, server, real_disk):
     """SPEC 9.7. The ingress sleeps in each sync, and serves nobody meanwhile."""
 
     def sleeps():
@@ -216,7 +216,7 @@ def test_a_message_for_many_is_stored_synced_and_counted_once(home, server, real
     home.wait_for(quarantine_count=46, quarantine_bytes=4096 + 45 * 12_288)
 
 
-def test_idle_connections_of_others_keep_no_relay_out(home):
+def test_idle_connections_do_not_lock_out_relays(home):
     sources = [f"127.0.0.{host}" for host in range(1, 11)]
     idle = [socket.create_connection((rig.HOME_VPN, 2525), 60, (source, 0)) for source in sources * 20]
     assert home.connect().send().startswith("250")
@@ -224,7 +224,7 @@ def test_idle_connections_of_others_keep_no_relay_out(home):
         connection.close()
 
 
-def test_the_ingress_runs_under_a_seccomp_filter(home):
+def test_ingress_runs_under_a_seccomp_filter(home):
     def filters(pid):
         return int(sandbox.read(f"/proc/{pid}/status").split("Seccomp_filters:")[1].split()[0])
 

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.namespaces(seconds=20)
 UNKNOWN = "550 5.1.1 No luz in /etc/secret"
 
 
-def test_the_server_sees_the_original_client(home, server):
+def test_server_sees_the_original_client(home, server):
     body = "Subject: año\r\n\r\n..dot\r\n".encode() + b"long" * 5000
     assert home.connect().send(body, sender="<x@out.test> BODY=8BITMIME").startswith("250")
     [seen] = server.deliveries
@@ -31,7 +31,7 @@ def test_the_server_sees_the_original_client(home, server):
     assert (record["relay"], record["client"], record["outcome"]) == ("ana", rig.CLIENT, "delivered")
 
 
-def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
+def test_records_canary_for_its_relay_without_delivering_it(home, server):
     """SPEC 11.4"""
 
     def status():
@@ -47,7 +47,7 @@ def test_a_canary_is_noted_for_its_relay_and_reaches_nobody(home, server):
     assert not server.deliveries and not any(count["messages"] for count in status()["counts"])
 
 
-def test_only_mail_from_a_queue_counts_as_kept_also_after_a_restart(home, server):
+def test_counts_queued_mail_separately_across_restarts(home, server):
     def status():
         return json.loads(rig.STATUS.read_text())
 
@@ -62,13 +62,13 @@ def test_only_mail_from_a_queue_counts_as_kept_also_after_a_restart(home, server
     home.wait_for(counts=before["counts"], kept_last_s=before["kept_last_s"])
 
 
-def test_the_server_sees_an_ipv6_client(home, server):
+def test_server_sees_an_ipv6_client(home, server):
     home.wait_for(accepts_ipv6=True)
     assert home.connect().send(client=rig.CLIENT6).startswith("250")
     assert server.deliveries[0].client == rig.CLIENT6
 
 
-def test_relays_are_told_the_size_limit_of_the_server_also_while_it_is_down(home, server):
+def test_announces_server_size_limit_even_while_server_is_down(home, server):
     """SPEC 9.2"""
 
     def announced():
@@ -88,7 +88,7 @@ def test_relays_are_told_the_size_limit_of_the_server_also_while_it_is_down(home
     assert announced() == 10_240_000
 
 
-def test_an_international_address_passes(home, server):
+def test_international_address_passes(home, server):
     assert home.connect().send(to="<peña@luz.test>", sender="<x@out.test> SMTPUTF8").startswith("250")
     assert server.deliveries[0].commands[1:3] == [
         "MAIL FROM:<x@out.test> SMTPUTF8",
@@ -97,7 +97,7 @@ def test_an_international_address_passes(home, server):
 
 
 @pytest.mark.parametrize("client", ["127.0.0.1", "172.17.0.2", "::1", "::ffff:127.0.0.1", "x"])
-def test_the_relay_stands_in_for_its_own_machine_and_containers(home, server, client):
+def test_uses_relay_address_for_its_local_clients(home, server, client):
     assert home.connect().send(client=client).startswith("250")
     assert (server.deliveries[0].client, server.deliveries[0].commands[0]) == (
         rig.ANA_PUBLIC,
@@ -105,7 +105,7 @@ def test_the_relay_stands_in_for_its_own_machine_and_containers(home, server, cl
     )
 
 
-def test_it_stands_in_for_nobody_else(home, server):
+def test_never_uses_relay_address_for_other_clients(home, server):
     """SPEC 9.4"""
     home.wait_for(accepts_ipv6=True)
     sandbox.run("ip", "link", "add", "lan", "up", "type", "veth")
@@ -128,7 +128,7 @@ def test_only_relays_are_admitted(home):
     assert home.connect().greeting == ""
 
 
-def test_a_relay_can_resume_its_tls_session_while_it_is_admitted(home, server):
+def test_relay_can_resume_its_tls_session_while_it_is_admitted(home, server):
     first = home.connect()
     for _ in range(2):
         resumed = home.connect(resume=first)
@@ -137,7 +137,7 @@ def test_a_relay_can_resume_its_tls_session_while_it_is_admitted(home, server):
     assert home.connect(resume=first).greeting == ""
 
 
-def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
+def test_blocked_relay_is_cut_off_without_meshd(home, server):
     session = home.connect()
     (rig.ETC / "friends").write_text("")
     (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
@@ -146,7 +146,7 @@ def test_a_blocked_relay_is_cut_off_without_meshd(home, server):
     assert not server.deliveries
 
 
-def test_a_denied_relay_brings_its_queue_but_no_live_mail(home, server):
+def test_denied_relay_can_deliver_backlog_but_not_live_mail(home, server):
     """SPEC 9.1"""
     begun = home.connect()
     assert begun.begin(live=True).startswith("354")
@@ -158,7 +158,7 @@ def test_a_denied_relay_brings_its_queue_but_no_live_mail(home, server):
     assert session.send().startswith("250") and session.command("NOOP").startswith("250")
 
 
-def test_a_domain_that_has_moved_is_deferred_unless_the_relay_has_a_static_route(home, server):
+def test_domain_that_has_moved_is_deferred_unless_the_relay_has_a_static_route(home, server):
     """SPEC 9.2"""
 
     def move(domain, exempt):
@@ -172,7 +172,7 @@ def test_a_domain_that_has_moved_is_deferred_unless_the_relay_has_a_static_route
     assert move("other.test", exempt="rosa").send().startswith("250")
 
 
-def test_a_denied_relay_has_few_connections(home, server):
+def test_limits_connections_from_denied_relay(home, server):
     """SPEC 9.1"""
     earlier = [home.connect() for _ in range(10)]
     home.set_consent(False)
@@ -182,7 +182,7 @@ def test_a_denied_relay_has_few_connections(home, server):
 
 
 @pytest.mark.parametrize("step", ["EHLO mx.out", "MAIL FROM:<x@", "RCPT TO:<luz@", "."])
-def test_a_refused_message_from_the_queue_is_quarantined(home, server, step):
+def test_quarantines_rejected_queued_message(home, server, step):
     """SPEC 9.7"""
     server.replies = {step: "554 5.7.1 Spam", "HELO mx.out": "554 5.7.1 Spam"}
     assert home.connect().send(b"Subject: buy\r\n\r\n..x").startswith("250")
@@ -192,7 +192,7 @@ def test_a_refused_message_from_the_queue_is_quarantined(home, server, step):
     home.wait_for(quarantine_count=1)
 
 
-def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
+def test_defers_while_server_rejects_postmaster(home, server):
     home.wait_for_first_probes()  # or they find that the server lacks the domain, which is another state
     server.replies = {"RCPT": UNKNOWN}
     assert home.connect().send().startswith("4")
@@ -202,14 +202,14 @@ def test_nothing_is_final_while_the_server_refuses_postmaster(home, server):
     home.wait_for(server="no-postmaster")
 
 
-def test_nothing_is_final_while_exim_does_not_know_the_domain(home, server):
+def test_defers_while_exim_lacks_domain(home, server):
     server.replies = {"greeting": "220 home.test ESMTP Exim 4.96", "RCPT": "550 relay not permitted"}
     server.replies_to = {"127.0.0.1": {"RCPT": "250 Accepted"}}
     assert home.connect().send().startswith("4")
     assert not home.quarantine()
 
 
-def test_a_server_that_is_down_defers_until_it_is_back(home, server):
+def test_defers_while_server_is_down(home, server):
     session = home.connect()
     home.wait_for_first_probes()  # a late success would hide the outage
     server.stop()
@@ -231,7 +231,7 @@ def test_mail_waits_while_the_routing_rule_is_missing(home, server):
     assert not server.deliveries
 
 
-def test_after_a_typing_error_and_a_reboot_the_last_valid_files_count(home):
+def test_uses_last_valid_config_after_typo_and_reboot(home):
     moved = rig.Server(2526)
     home.configure("home localhost 2526")
     home.add_rules()
@@ -248,7 +248,7 @@ def test_after_a_typing_error_and_a_reboot_the_last_valid_files_count(home):
     assert [seen.client for seen in moved.deliveries] == [rig.CLIENT] * 3
 
 
-def test_the_third_arrival_is_a_loop(home, server):
+def test_third_arrival_is_a_loop(home, server):
     session, body = home.connect(), b"Subject: x\r\n\r\nx"
     for _ in range(3):
         assert session.send(body).startswith("250")
@@ -268,7 +268,7 @@ def certificate(home, server):
     return certificate
 
 
-def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
+def test_remote_server_is_verified_by_its_pin(home, server, certificate):
     """SPEC 9.4"""
     home.configure(f"home mail.far.test 25 pin {home.rosa.pin}")
     home.wait_for(server="down", visibility="remote")
@@ -278,7 +278,7 @@ def test_a_remote_server_is_verified_by_its_pin(home, server, certificate):
     assert "STARTTLS" in server.deliveries[0].commands
 
 
-def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch):
+def test_remote_server_is_verified_by_its_name(home, certificate, monkeypatch):
     """SPEC 9.4"""
     home.configure("home mail.far.test 25")
     home.wait_for(server="down")
@@ -290,7 +290,7 @@ def test_a_remote_server_is_verified_by_its_name(home, certificate, monkeypatch)
     home.wait_for(server="down")
 
 
-def test_a_refusal_is_not_final_if_the_server_could_not_see_the_client(home, server, certificate):
+def test_quarantines_content_rejection_if_client_address_was_hidden(home, server, certificate):
     """SPEC 9.6"""
     server.replies = {".": "554 5.7.1 SPF", "RCPT TO:<nobody@": UNKNOWN}
     home.configure(f"home mail.far.test 25 pin {certificate.pin}")
@@ -300,7 +300,7 @@ def test_a_refusal_is_not_final_if_the_server_could_not_see_the_client(home, ser
     assert [entry["reply"] for entry in home.quarantine()] == ["554 5.7.1 SPF"]
 
 
-def test_a_local_server_gets_tls_unless_a_waiting_client_used_none(home, server, certificate):
+def test_uses_tls_to_local_server_unless_live_client_did_not(home, server, certificate):
     """SPEC 9.4"""
     for origin in ({"live": True, "protocol": "ESMTPS"}, {"live": True}, {}):
         assert home.connect().send(**origin).startswith("250")
@@ -309,7 +309,7 @@ def test_a_local_server_gets_tls_unless_a_waiting_client_used_none(home, server,
     assert home.connect().send().startswith("250")
 
 
-def test_the_proxy_protocol_names_the_client(home, server, certificate):
+def test_proxy_header_carries_client_address(home, server, certificate):
     server.expects_proxy = True
     home.configure(f"home mail.far.test 25 pin {certificate.pin} proxy")
     assert home.connect().send().startswith("250")

@@ -28,27 +28,27 @@ def out_of_descriptors(home):
     resource.prlimit(home.process.pid, resource.RLIMIT_NOFILE, limits)
 
 
-def test_a_relay_is_blocked(home):
+def test_relay_is_blocked(home):
     with out_of_descriptors(home):
         (rig.ETC / "friends").write_text("")
         (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
     assert home.connect().greeting == ""
 
 
-def test_an_admission_expires(home):
+def test_admission_expires(home):
     with out_of_descriptors(home):
         home.admit(until=1)
     assert home.connect().greeting == ""
 
 
-def test_the_tls_key_is_replaced(home):
+def test_tls_key_is_replaced(home):
     old = home.connect().socket.getpeercert(binary_form=True)
     with out_of_descriptors(home):
         home.own = rig.Certificate("luz", rig.ETC / "tls.pem")
     assert home.connect().socket.getpeercert(binary_form=True) != old
 
 
-def test_a_quarantined_message_is_deleted(home, server):
+def test_quarantined_message_is_deleted(home, server):
     server.replies["."] = "550 5.7.1 No"
     for _ in range(2):
         home.connect().send()

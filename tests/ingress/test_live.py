@@ -46,7 +46,7 @@ def ban_probes(server, reply):
     server.replies_to[rig.CLIENT] = {"greeting": "220 home.test"}
 
 
-def test_the_server_sees_one_connection_with_all_recipients(home, server):
+def test_server_sees_one_connection_with_all_recipients(home, server):
     users = [f"user{number}" for number in range(100)]
     session, replies = begin(home, *users, "one-more")
     assert [reply[:3] for reply in replies] == ["250"] * 100 + ["452"]
@@ -55,7 +55,7 @@ def test_the_server_sees_one_connection_with_all_recipients(home, server):
     assert users_in(seen) == users and len(seen.messages) == 1
 
 
-def test_a_transaction_counts_once_for_its_relay(home):
+def test_transaction_counts_once_for_its_relay(home):
     def counts():
         return [each["messages"] for each in json.loads(rig.STATUS.read_text())["counts"]]
 
@@ -79,7 +79,7 @@ def test_each_recipient_has_its_own_verdict(home, server):
     }
 
 
-def test_queued_mail_is_quarantined_once_for_all_refused_recipients(home, server):
+def test_quarantines_queued_mail_once_for_all_rejected_recipients(home, server):
     server.replies = {"RCPT TO:<gone": UNKNOWN}
     assert home.connect().send_to(["gone1", "luz", "gone2"]).startswith("250")
     assert len(server.deliveries) == 1
@@ -87,7 +87,7 @@ def test_queued_mail_is_quarantined_once_for_all_refused_recipients(home, server
     assert entry["recipients"] == ["gone1@luz.test", "gone2@luz.test"] and entry["content"].endswith(b"\nx\n")
 
 
-def test_the_client_hears_the_verdict_of_each_step(home, server):
+def test_passes_verdict_to_client_at_each_step(home, server):
     verdicts = {SPAM: SPAM, GREYLISTED: GREYLISTED, "421-Too\x1b\r\n421 many": "451 Too? many"}
     for step in STEPS:
         for reply, heard in verdicts.items():
@@ -96,27 +96,27 @@ def test_the_client_hears_the_verdict_of_each_step(home, server):
     assert not home.quarantine()
 
 
-def test_a_server_that_refuses_the_sender_is_asked_once(home, server):
+def test_does_not_retry_rejected_sender_for_each_recipient(home, server):
     server.replies = {"MAIL FROM:<x@": SPAM}
     assert begin(home, "a", "b", "c")[1] == [SPAM] * 3
     assert len(dialogues_of_client(server)) == 1
 
 
-def test_a_recipient_of_another_domain_does_not_change_the_verdict(home, server):
+def test_recipient_of_another_domain_does_not_change_the_verdict(home, server):
     server.replies = {"RCPT TO:<postmaster@far.test": "554 5.7.1 Relay access denied", ".": SPAM}
     session, _ = begin(home, "luz")
     assert session.command("RCPT TO:<a@far.test>").startswith("451")
     assert session.finish() == SPAM
 
 
-def test_addresses_of_forwarders_and_forges_pass(home, server):
+def test_accepts_srs_and_slash_addresses(home, server):
     users = ["SRS0=a/b+=XY=out.test=x", "marta+group/project"]
     session, _ = begin(home, *users, sender="<SRS0=a/b=XY=far.test=y@out.test>")
     assert session.finish().startswith("250")
     assert users_in(server.deliveries[0]) == users and not home.quarantine()
 
 
-def test_nobody_who_waits_can_write_into_the_quarantine(home, server):
+def test_unsafe_or_looping_live_mail_is_not_quarantined(home, server):
     """SPEC 9.6"""
     session = home.connect()
     assert session.send(live=True).startswith("250")
@@ -134,13 +134,13 @@ def test_nobody_who_waits_can_write_into_the_quarantine(home, server):
     assert not home.quarantine() and len(server.deliveries) == 1
 
 
-def test_the_relays_header_is_no_hop(home, server):
+def test_relay_received_header_does_not_count_as_hop(home, server):
     headers = b"Received: from relay\r\nReceived: from earlier\r\n"
     assert home.connect().send(headers + b"\r\nx", live=True).startswith("250")
     assert b"\r\nX-Relay:  from relay\r\nReceived: from earlier\r\n" in server.deliveries[0].messages[0]
 
 
-def test_a_lost_connection_is_opened_again(home, server):
+def test_reconnects_after_lost_connection(home, server):
     server.replies = {"RCPT TO:<nobody@": UNKNOWN}
     session, _ = begin(home, "a", "nobody")
     drop_connection(server)
@@ -155,7 +155,7 @@ def test_a_lost_connection_is_opened_again(home, server):
     assert len(server.deliveries) == 1
 
 
-def test_an_answer_that_has_changed_meanwhile_defers_all(home, server):
+def test_defers_if_verdict_changes_after_reconnect(home, server):
     session, _ = begin(home, "a", "b")
     drop_connection(server)
     server.replies = {"RCPT TO:<b@": UNKNOWN}
@@ -163,14 +163,14 @@ def test_an_answer_that_has_changed_meanwhile_defers_all(home, server):
     assert not server.deliveries and not home.quarantine()
 
 
-def test_a_server_that_hangs_up_is_not_down(home, server):
+def test_server_that_hangs_up_is_not_down(home, server):
     for step in STEPS:
         server.replies_to = {rig.CLIENT: {step: rig.HANG_UP}}
         assert home.connect().send(live=True).startswith("451"), step
 
 
 @pytest.mark.parametrize("greeting", [rig.HANG_UP, "554 5.7.1 Banned"], ids=["closed", "refused"])
-def test_a_banned_probe_changes_no_verdict(home, server, greeting):
+def test_banned_probe_changes_no_verdict(home, server, greeting):
     """SPEC 9.2"""
     ban_probes(server, greeting)
     server.replies.update({"RCPT TO:<nobody@": UNKNOWN, "RCPT TO:<rude@": rig.HANG_UP})
@@ -180,7 +180,7 @@ def test_a_banned_probe_changes_no_verdict(home, server, greeting):
     assert home.connect().send().startswith("250")
 
 
-def test_a_silent_probe_holds_up_no_mail(home, server):
+def test_stalled_probe_does_not_delay_mail(home, server):
     is_released = threading.Event()
     ban_probes(server, lambda: is_released.wait() and rig.HANG_UP)
     home.stop()
@@ -190,7 +190,7 @@ def test_a_silent_probe_holds_up_no_mail(home, server):
 
 
 @pytest.mark.sandbox(seconds=11)
-def test_a_client_that_uses_up_its_source_ports_is_deferred(home, server):
+def test_client_that_uses_up_its_source_ports_is_deferred(home, server):
     """At loopback, a container's port proxy would hide its address."""
     client, is_released = "203.0.113.99", threading.Event()
 
@@ -209,7 +209,7 @@ def test_a_client_that_uses_up_its_source_ports_is_deferred(home, server):
     is_released.set()
 
 
-def test_slow_clients_delay_nobody(home, server):
+def test_slow_clients_do_not_delay_others(home, server):
     """Some are idle after RCPT, and for the others the server hangs, at each step."""
     is_released = threading.Event()
     idle = [begin(home, "luz")[0] for _ in range(16)]
@@ -245,7 +245,7 @@ def test_idle_transactions_hold_few_of_the_servers_connections(home, server):
     assert [users_in(seen) for seen in server.deliveries] == [["a", "b"]] * 21
 
 
-def test_a_burst_repeats_no_envelope_however_slow_the_server_is(home, server):
+def test_burst_to_slow_server_does_not_replay_envelopes(home, server):
     """SPEC 9.4. The status says whose clients are waiting for it."""
     is_released = threading.Event()
     idle = [begin(home, "luz", client="203.0.113.99")[0] for _ in range(9)]
@@ -266,7 +266,7 @@ def test_a_burst_repeats_no_envelope_however_slow_the_server_is(home, server):
     assert all(session.finish().startswith("250") for session in idle)
 
 
-def test_a_client_that_leaves_takes_its_connection_along(home, server):
+def test_client_disconnect_closes_server_connection(home, server):
     session, _ = begin(home, "luz")
     session.socket.shutdown(socket.SHUT_RDWR)
     sandbox.wait_until("the server hears QUIT", lambda: "QUIT" in dialogues_of_client(server)[0].commands)

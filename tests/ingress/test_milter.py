@@ -130,7 +130,7 @@ def false_ingress(home, *pieces):
         yield
 
 
-def test_the_client_hears_the_home_and_a_long_message_arrives_whole(server, postfix):
+def test_passes_home_replies_and_delivers_long_message_intact(server, postfix):
     server.replies["RCPT TO:<nobody"] = "550 5.1.1 User unknown"
     assert postfix.rcpt("nobody@luz.test") == "y550 5.1.1 User unknown"
     assert postfix.rcpt("luz@other.test").startswith("y451 4.1.2")
@@ -144,7 +144,7 @@ def test_the_client_hears_the_home_and_a_long_message_arrives_whole(server, post
         postfix.send("M", "<x@out.test>\0")
 
 
-def test_the_relay_tells_its_containers_from_strangers(server, milter):
+def test_distinguishes_local_containers_from_other_private_clients(server, milter):
     """SPEC 9.3"""
     for link, address in (("br-mailcow", "172.22.1.1/24"), ("lan", "192.168.1.1/24")):
         sandbox.run("ip", "link", "add", link, "type", "veth")
@@ -157,7 +157,7 @@ def test_the_relay_tells_its_containers_from_strangers(server, milter):
     assert [seen.client for seen in server.deliveries] == [ANA_PUBLIC] * 3 + ["192.0.0.8"] * 3
 
 
-def test_the_relay_queues_if_the_home_is_away_or_lacks_the_pinned_key(home, server, milter, postfix):
+def test_queues_if_home_is_down_or_lacks_pinned_key(home, server, milter, postfix):
     """SPEC 9.1"""
     assert postfix.rcpt("x@other.test").startswith("y451")
     directory = f"/proc/{milter.workers()[0]}/fd"
@@ -169,7 +169,7 @@ def test_the_relay_queues_if_the_home_is_away_or_lacks_the_pinned_key(home, serv
     assert not server.deliveries and len(os.listdir(directory)) <= len(descriptors)
 
 
-def test_replies_are_read_however_they_are_cut_and_anything_else_is_a_retry(home, postfix):
+def test_reassembles_split_replies_and_defers_on_malformed_ones(home, postfix):
     begun = b"220 a\r\n250-a\r\n250 b\n250 a\r\n250 a\r\n"
     for pieces, reply in [
         ((begun + b"55", b"0-5.1.1 No\n550 5.1.1 such", b" user\r", b"\n"), "y550 5.1.1 No such user"),
@@ -182,7 +182,7 @@ def test_replies_are_read_however_they_are_cut_and_anything_else_is_a_retry(home
         postfix.send("M", "<x@out.test>\0")
 
 
-def test_a_session_ends_without_the_key_or_after_a_bad_packet(postfix):
+def test_session_ends_without_the_key_or_after_a_bad_packet(postfix):
     assert postfix.rcpt() == CONTINUE
     postfix.send("M", "<x@out.test>\0")
     sandbox.write(KEY_FILE, "damaged")
@@ -206,7 +206,7 @@ def test_usage(build):
             assert done.returncode == 2 and done.stderr.startswith(b"usage:")
 
 
-def test_meshd_is_told_a_domain_that_postfix_has_deferred(postfix):
+def test_reports_deferred_domain_to_meshd(postfix):
     def defer():
         postfix.send("D", "R{rcpt_host}\x004.3.2\0{rcpt_mailer}\0error\0")
         assert postfix.ask("R", "<x@Shop.test>\0").startswith("y451")
@@ -244,7 +244,7 @@ def memory_of(pid):
 
 
 @pytest.mark.parametrize("is_complete", [True, False])
-def test_nothing_of_a_message_is_left_for_the_next_session(server, milter, is_complete):
+def test_wipes_message_from_memory_between_sessions(server, milter, is_complete):
     server.replies["."] = "250 Queued for secret-reply"
     session = Postfix()
     session.send("H", "secret-name.test\0")
@@ -265,7 +265,7 @@ def test_nothing_of_a_message_is_left_for_the_next_session(server, milter, is_co
     assert sum(len(seen.messages) for seen in server.deliveries) == 1 + is_complete
 
 
-def test_a_worker_drops_its_link_to_the_home_if_postfix_hangs_up(milter):
+def test_worker_drops_its_link_to_the_home_if_postfix_hangs_up(milter):
     assert deliver(milter) == (CONTINUE, DISCARD)
     (worker,) = milter.workers()
     descriptors = os.listdir(f"/proc/{worker}/fd")
@@ -276,7 +276,7 @@ def test_a_worker_drops_its_link_to_the_home_if_postfix_hangs_up(milter):
     assert os.listdir(f"/proc/{worker}/fd") == descriptors
 
 
-def test_each_ingress_has_its_tls_session_resumed(home, milter):
+def test_resumes_tls_session_per_ingress(home, milter):
     def link_to(listener):
         set_route(home.own.pin, listener.getsockname()[1])
         session = Postfix()
@@ -300,7 +300,7 @@ def test_each_ingress_has_its_tls_session_resumed(home, milter):
     assert not link_to(listeners[0])  # a worker keeps eight
 
 
-def test_the_homes_pin_is_checked_when_a_session_is_resumed(home, server, milter):
+def test_homes_pin_is_checked_when_a_session_is_resumed(home, server, milter):
     """SPEC 9.1"""
     assert deliver(milter) == (CONTINUE, DISCARD)
     set_route(home.rosa.pin)
@@ -316,7 +316,7 @@ def test_the_homes_pin_is_checked_when_a_session_is_resumed(home, server, milter
     assert deliver(milter) == (CONTINUE, DISCARD)
 
 
-def test_the_relay_is_admitted_anew_when_a_session_is_resumed(home, server, milter):
+def test_rechecks_relay_admission_on_resumed_session(home, server, milter):
     """SPEC 9.1"""
     assert deliver(milter) == (CONTINUE, DISCARD)
     home.set_consent(False)
@@ -328,7 +328,7 @@ def test_the_relay_is_admitted_anew_when_a_session_is_resumed(home, server, milt
     assert deliver(milter) == (RETRY, RETRY) and len(server.deliveries) == 2
 
 
-def test_a_worker_shows_a_new_key_at_once(home, milter):
+def test_worker_uses_new_key_immediately(home, milter):
     assert deliver(milter) == (CONTINUE, DISCARD)
     shutil.copy(home.rosa.path, f"{KEY_FILE}.new")
     os.rename(f"{KEY_FILE}.new", KEY_FILE)
@@ -337,7 +337,7 @@ def test_a_worker_shows_a_new_key_at_once(home, milter):
     assert deliver(milter) == (CONTINUE, DISCARD)
 
 
-def test_a_killed_worker_delivers_nothing_and_a_killed_parent_ends_no_session(server, milter, postfix):
+def test_killed_worker_delivers_nothing_and_sessions_survive_killed_parent(server, milter, postfix):
     assert postfix.rcpt() == CONTINUE
     postfix.send("B", "x\r\n")
     os.kill(milter.workers()[0], signal.SIGKILL)

@@ -48,7 +48,7 @@ def clients_seen(home, server, *clients):
     return [seen.client for seen in server.deliveries]
 
 
-def test_the_server_sees_any_client_without_the_vpn_and_meshd(home, moved):
+def test_preserves_client_address_without_vpn_or_meshd(home, moved):
     sandbox.run("ip", "address", "del", f"{rig.HOME_VPN}/32", "dev", "lo")
     try:
         home.wait_for(accepts_ipv6=True)
@@ -59,27 +59,27 @@ def test_the_server_sees_any_client_without_the_vpn_and_meshd(home, moved):
 
 
 @pytest.mark.sandbox(seconds=11)
-def test_a_server_behind_a_published_port_gets_mail_from_any_client(home, container):
+def test_server_behind_a_published_port_gets_mail_from_any_client(home, container):
     """It has no IPv6. Its replies to an address on its own bridge, here its own, never reach the ingress."""
     seen = clients_seen(home, container, rig.CLIENT, rig.CLIENT6, "127.0.0.1", "172.17.0.2")
     assert (seen[0], seen[1], seen[3]) == (rig.CLIENT, DUMMY, DUMMY)
 
 
-def test_a_waiting_ipv6_client_of_a_server_without_ipv6_is_deferred(home, container):
+def test_defers_live_ipv6_client_if_server_lacks_ipv6(home, container):
     """SPEC 9.4"""
     session = home.connect_as_own_relay()
     assert session.send(client=rig.CLIENT6, live=True).startswith("451 4.4.4")
     assert session.send(live=True).startswith("250")
 
 
-def test_the_quarantine_names_the_own_relay(home, moved):
+def test_quarantine_records_local_relay(home, moved):
     moved.replies = {".": "554 5.7.1 Spam"}
     assert home.connect_as_own_relay().send().startswith("250")
     [entry] = home.quarantine()
     assert (entry["relay"], entry["client"]) == ("luz", rig.CLIENT)
 
 
-def test_a_host_name_does_not_lead_back_to_the_relay(home):
+def test_rejects_mail_server_name_pointing_to_relay(home):
     relay = rig.Server(2527)
     (rig.ETC.parents[1] / "hosts").write_text("127.0.0.1 mail.luz.test\n")
     home.stop()
@@ -90,7 +90,7 @@ def test_a_host_name_does_not_lead_back_to_the_relay(home):
     assert relay.dialogues == []
 
 
-def test_only_a_net_with_a_relay_takes_the_port_at_loopback(home):
+def test_listens_on_loopback_only_if_network_has_relay(home):
     """Another net on this machine may need it. After `relay no` the relay's queue still has to empty."""
     socket.create_server((rig.LOOPBACK, 2525)).close()
     sandbox.tmpfs("/var/spool")
@@ -101,6 +101,6 @@ def test_only_a_net_with_a_relay_takes_the_port_at_loopback(home):
     assert rig.Relay(home.own).greeting == ""  # the key counts only at loopback
 
 
-def test_idle_local_connections_do_not_lock_out_the_own_relay(home, moved):
+def test_idle_local_connections_do_not_lock_out_local_relay(home, moved):
     with rig.idle_local_connections():
         assert home.connect_as_own_relay().greeting.startswith("220")

@@ -43,7 +43,7 @@ def test_list_and_show(quarantine, refused):
     assert quarantine("show", refused).stdout.endswith("Subject: wanted\n\n.x\n")
 
 
-def test_a_subject_is_decoded_and_cleaned(home, server, quarantine):
+def test_subject_is_decoded_and_cleaned(home, server, quarantine):
     subjects = {
         b"=?UTF-8?B?UmV1bmnD?=\r\n =?utf-8?b?s24=?= del =?iso-8859-1?Q?s=E1bado_3?=": "Reunión del sábado 3",
         b"=?utf-8?q?a=0A=1B[2J=C2=9B=E2=80=AE=FF=?=": "a??[2J??????=",
@@ -60,7 +60,7 @@ def test_a_subject_is_decoded_and_cleaned(home, server, quarantine):
         assert {entry["subject"] for entry in json.loads(listing)} == {*subjects.values(), ""}
 
 
-def test_an_id_can_be_shortened_while_it_names_one_message(home, quarantine, refused):
+def test_accepts_unambiguous_partial_id(home, quarantine, refused):
     home.connect().send()
     assert "several messages" in quarantine("delete", refused[:4]).stdout
     assert "too short" in quarantine("delete", refused[-3:]).stdout
@@ -68,7 +68,7 @@ def test_an_id_can_be_shortened_while_it_names_one_message(home, quarantine, ref
     assert len(home.quarantine()) == 1
 
 
-def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, refused):
+def test_release_keeps_message_if_rejected_again(home, server, quarantine, refused):
     server.replies = {"MAIL": "554 5.7.1 Listed"}
     failure = quarantine("release", refused)
     assert failure.returncode == 1 and "is still in quarantine: 554 5.7.1 Listed" in failure.stdout
@@ -81,7 +81,7 @@ def test_release_keeps_what_the_server_refuses_again(home, server, quarantine, r
     assert not home.quarantine()
 
 
-def test_release_does_not_route_to_an_outsider(home, server, quarantine):
+def test_release_cannot_route_to_external_domain(home, server, quarantine):
     home.connect().send(to="<victim%far.test@luz.test>")
     assert quarantine("release", home.quarantine()[0]["id"]).returncode == 1
     assert not server.deliveries
@@ -93,7 +93,7 @@ def test_release_does_not_use_the_original_sender(server, quarantine, refused):
     assert "MAIL FROM:<postmaster@luz.test> BODY=8BITMIME" in server.deliveries[0].commands
 
 
-def test_release_attaches_what_a_content_rule_refuses(home, server, quarantine, refused):
+def test_release_sends_as_attachment_after_content_rejection(home, server, quarantine, refused):
     def check_content():
         return "550 5.7.1 No" if b"wanted" in server.deliveries[-1].messages[-1] else "250 Ok"
 
@@ -108,13 +108,13 @@ def test_release_attaches_what_a_content_rule_refuses(home, server, quarantine, 
     assert not home.quarantine()
 
 
-def test_release_gives_up_at_an_unknown_user(server, quarantine, refused):
+def test_release_gives_up_on_unknown_user(server, quarantine, refused):
     server.replies = {"RCPT TO:<luz@": "550 5.1.1 Unknown"}
     assert "550 5.1.1 Unknown" in quarantine("release", refused).stdout
     assert sum("RCPT TO:<luz@luz.test>" in seen.commands for seen in server.dialogues) == 1
 
 
-def test_release_keeps_the_message_for_those_who_do_not_get_it(home, server, quarantine, build):
+def test_release_keeps_message_for_failed_recipients(home, server, quarantine, build):
     server.replies = {".": "554 5.7.1 Spam"}
     home.connect().send_to(["a", "gone", "b"])
     [entry] = home.quarantine()
@@ -138,7 +138,7 @@ def test_delete(home, quarantine, refused):
 
 
 @pytest.mark.sandbox(seconds=2)
-def test_root_has_only_the_rights_of_the_directorys_owner(quarantine, refused):
+def test_root_drops_to_directory_owner(quarantine, refused):
     os.chown(rig.STATE, 65534, 65534)  # its content stays root's
     shown = quarantine("show", refused)
     os.chown(rig.STATE, 0, 0)

@@ -84,7 +84,7 @@ def copies():
     return sorted(path.read_bytes() for path in MAILDIR.glob("[cn]??/*"))
 
 
-def test_a_message_is_copied_and_deferred(home, server, start):
+def test_message_is_copied_and_deferred(home, server, start):
     """SPEC 9.12"""
     rescue = start("Maildir")
     body = RECEIVED + b"Subject: =?utf-8?q?a=1B[2Jb=0Ac?=\r\n\r\n..dot\r\n\xff"
@@ -105,7 +105,7 @@ def test_a_message_is_copied_and_deferred(home, server, start):
     assert not any(path.stat().st_mode & 0o077 for path in (MAILDIR, *MAILDIR.rglob("*")))
 
 
-def test_a_second_run_transfers_nothing_twice_although_the_copy_is_deleted(home, start):
+def test_second_run_skips_copied_messages_even_if_deleted(home, start):
     rescue = start("Maildir")
     offer(home.connect(), "A1", "luz")
     offer(home.connect(), "[UNAVAILABLE]", "luz", body=b"Subject: no id")
@@ -123,7 +123,7 @@ def test_a_second_run_transfers_nothing_twice_although_the_copy_is_deleted(home,
     assert len(copies()) == 1
 
 
-def test_it_can_be_limited_to_one_recipient(home, start):
+def test_filters_by_recipient(home, start):
     rescue = start("--json", "--to", "Luz@luz.test", "Maildir", waits=False)
     home.wait_for(is_listening=False)
     sandbox.wait_until("it listens", lambda: sandbox.run("ss", "-Hlnt", "sport = :2525").stdout)
@@ -135,7 +135,7 @@ def test_it_can_be_limited_to_one_recipient(home, start):
     assert [message["recipients"] for message in result["messages"]] == [["luz+shop@luz.test"]]
 
 
-def test_only_relays_are_admitted_and_a_silent_one_is_named(home, start):
+def test_admits_only_relays_and_reports_silent_ones(home, start):
     rescue = start("Maildir")
     assert rig.Relay(home.rosa, source=rig.ROSA_VPN).greeting == ""
     assert rig.Relay(home.rosa).greeting == ""
@@ -143,7 +143,7 @@ def test_only_relays_are_admitted_and_a_silent_one_is_named(home, start):
     assert not MAILDIR.exists()
 
 
-def test_the_own_relay_is_heard_at_loopback_despite_idle_connections(home, start):
+def test_local_relay_connects_despite_idle_connections(home, start):
     home.configure("relay yes\npublic_address 198.51.100.1\nhome localhost 26")
     rescue = start("Maildir")
     with rig.idle_local_connections() as idle:
@@ -152,7 +152,7 @@ def test_the_own_relay_is_heard_at_loopback_despite_idle_connections(home, start
     rescue.wait_for("Relay luz connected")
 
 
-def test_the_ingress_is_back_after_a_kill_and_half_a_message_leaves_no_file(home, server, start):
+def test_ingress_resumes_after_kill_and_partial_message_leaves_no_file(home, server, start):
     rescue, relay = start("Maildir"), home.connect()
     assert rig.evidence()["listen_reason"]["failure"] == "rescue-runs"
     assert "already running" in start("Second", waits=False).end(status=2)
@@ -164,7 +164,7 @@ def test_the_ingress_is_back_after_a_kill_and_half_a_message_leaves_no_file(home
     assert not list(MAILDIR.glob("*/*"))
 
 
-def test_a_full_disk_ends_it_and_the_message_is_copied_next_time(home, start):
+def test_stops_on_full_disk_and_copies_message_next_time(home, start):
     rescue, large = start("Maildir"), b"Subject: large\r\n" + b"x" * 70 * 1024
     offer(home.connect(), "A1", "luz")
     rescue.wait_for("  x\n")
@@ -201,7 +201,7 @@ def test_a_full_disk_ends_it_and_the_message_is_copied_next_time(home, start):
         ("echo x >luz.tar", "luz.tar Maildir", "not a complete backup"),
     ],
 )
-def test_bad_input_gets_one_sentence_and_changes_nothing(start, prepare, arguments, sentence):
+def test_bad_input_prints_error_and_changes_nothing(start, prepare, arguments, sentence):
     sandbox.run("sh", "-c", f"touch output; {prepare}", cwd=DESK)
     before = {path: path.stat().st_mode for path in DESK.rglob("*")}
     assert sentence in start(*arguments.split(), waits=False).end(status=2).splitlines()[0]
@@ -209,7 +209,7 @@ def test_bad_input_gets_one_sentence_and_changes_nothing(start, prepare, argumen
     assert rig.evidence()["is_listening"]
 
 
-def test_an_empty_maildir_is_taken_and_closed_to_others(start):
+def test_accepts_empty_maildir_and_makes_it_private(start):
     sandbox.run("mkdir", "-p", "My mail/cur", "My mail/new", "My mail/tmp", cwd=DESK)
     assert "mutt -f 'My mail'" in start("My mail").end(signal.SIGINT)
     assert (DESK / "My mail").stat().st_mode & 0o777 == 0o700
@@ -226,13 +226,13 @@ def test_links_inside_the_maildir_are_not_followed(home, start):
     assert len(copies()) == 1 and (DESK / "victim").read_text() == ""
 
 
-def test_the_users_own_link_is_followed(start):
+def test_users_own_link_is_followed(start):
     sandbox.run("sh", "-c", "mkdir own disk; ln -s ../disk own/link", cwd=DESK)
     start("own/link/Maildir/")
     assert (DESK / "disk/Maildir/new").is_dir()
 
 
-def test_a_skipped_domain_is_named_once(home, start):
+def test_reports_skipped_domain_once(home, start):
     rescue, relay = start("Maildir"), home.connect()
     relay.command("MAIL FROM:<x@out.test>")
     for user in ("luz", "pepe"):

@@ -32,7 +32,7 @@ def cut_off(relays):
     sandbox.run("nft", f"table ip cut {{ chain in {{ type filter hook input priority 0; {rules}; }}; }}")
 
 
-def test_relays_that_vanish_within_transactions_leave_nothing_behind_but_a_slow_one_stays(home, server):
+def test_frees_dead_connections_but_keeps_slow_one(home, server):
     slow = home.connect()
     assert slow.begin().startswith("354")
     home.wait_for_first_probes()

@@ -33,7 +33,7 @@ def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule)
     home.wait_for(visibility="visible")
 
 
-def test_masquerading_is_noticed_without_mail_and_in_front_of_a_container(home, server, nat):
+def test_probes_detect_masquerading_in_front_of_container(home, server, nat):
     """Behind a redirection the server's end of the connection cannot be found, as in a container."""
     sandbox.run("nft", "add chain ip t docker { type nat hook output priority -100; }")
     sandbox.run("nft", "add rule ip t docker tcp dport 2626 dnat to :25")
@@ -46,7 +46,7 @@ def test_masquerading_is_noticed_without_mail_and_in_front_of_a_container(home, 
     assert any(seen.client in FOREIGN_PROBES for seen in server.dialogues)
 
 
-def test_the_routing_rule_gets_ahead_of_a_tunnels(home, server):
+def test_routing_rule_takes_priority_over_tunnel_rules(home, server):
     """As wg-quick adds them: without a preference, so that the second comes first."""
     rules = ["not fwmark 51820 table 51820", "table main suppress_prefixlength 0"]
     sandbox.run("ip", *"route add unreachable default table 51820".split())
@@ -80,7 +80,7 @@ def rejected_domains():
     ],
     ids=["postfix", "exim", "no postmaster", "trusts nobody", "greylisting", "blocklist"],
 )
-def test_each_domain_is_asked_for(home, server, clients, reply, is_lacking):
+def test_detects_domain_missing_from_server(home, server, clients, reply, is_lacking):
     server.replies_to = {client: {"RCPT TO:<postmaster@shop": reply} for client in clients}
     (rig.ETC / "domains").write_text("luz.test\nshop.test\n")
     probe_again(home)
@@ -92,7 +92,7 @@ def test_each_domain_is_asked_for(home, server, clients, reply, is_lacking):
         assert not rejected_domains()
 
 
-def test_rejected_domains_do_not_speak_for_the_server(home, server):
+def test_rejected_domains_do_not_mark_server_as_failed(home, server):
     (rig.ETC / "domains").write_text("art.test\nluz.test\nshop.test\n")
     probe_again(home)
     server.replies = {f"RCPT TO:<postmaster@{name}": "550 No" for name in ("art", "shop")}

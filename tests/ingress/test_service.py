@@ -31,7 +31,7 @@ def log(installed):
     return lambda: sandbox.read(installed.log)
 
 
-def test_its_options(home):
+def test_command_line_options(home):
     def run(*options):
         done = sandbox.run(home.program, *options, check=False)
         return done.returncode, done.stdout.split()[0]
@@ -42,7 +42,7 @@ def test_its_options(home):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_signal_ends_it_and_the_next_one_has_its_counts(log, home, server, number):
+def test_stops_on_signal_and_restores_counters(log, home, server, number):
     relay = home.connect()
     assert relay.send().startswith("250")
     canary = f"\r\nmesh-canary {rig.canary_token('ana')}".encode()
@@ -56,7 +56,7 @@ def test_a_signal_ends_it_and_the_next_one_has_its_counts(log, home, server, num
     assert all(status()[field] == last[field] for field in ("counts", "canaries", "kept_last_s"))
 
 
-def test_its_counts_outlast_a_reboot_and_are_saved_only_if_they_have_changed(home, server):
+def test_counters_survive_reboot_and_are_saved_only_when_changed(home, server):
     def reboot():
         home.process.terminate()
         assert wait_for_end(home) == 0
@@ -72,7 +72,7 @@ def test_its_counts_outlast_a_reboot_and_are_saved_only_if_they_have_changed(hom
     assert [count["messages"] for count in status()["counts"]] == [1]
 
 
-def test_probes_and_further_canaries_leave_the_disk_alone(home, server):
+def test_probes_and_repeat_canaries_do_not_write_to_disk(home, server):
     def send_canary():
         token = rig.canary_token("ana")
         body = f"\r\nmesh-canary {token}".encode()
@@ -94,7 +94,7 @@ def test_probes_and_further_canaries_leave_the_disk_alone(home, server):
     assert is_spared() or is_spared() or is_spared()
 
 
-def test_without_its_directory_in_run_the_status_is_on_the_disk(home):
+def test_writes_status_to_disk_without_runtime_directory(home):
     sandbox.wait_until("it has saved", rig.SAVED_STATUS.exists, interval=0.02)
     home.stop()
     rig.STATUS.parent.rename("/run/away")
@@ -105,7 +105,7 @@ def test_without_its_directory_in_run_the_status_is_on_the_disk(home):
         os.rename("/run/away", rig.STATUS.parent)
 
 
-def test_under_systemd_it_ends_when_its_routing_rule_is_lost(log, home, monkeypatch):
+def test_exits_under_systemd_when_routing_rule_is_lost(log, home, monkeypatch):
     monkeypatch.setenv("NOTIFY_SOCKET", "@systemd")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind("\0systemd")
@@ -119,7 +119,7 @@ def test_under_systemd_it_ends_when_its_routing_rule_is_lost(log, home, monkeypa
     assert log().count("routing rule missing") == 1
 
 
-def test_it_moves_to_a_new_port_once_that_is_free(log, home):
+def test_moves_to_new_port_once_free(log, home):
     with socket.create_server((rig.HOME_VPN, 2600)):
         home.configure("ingress_port 2600")
         home.wait_for(is_listening=False, listen_reason="Address already in use")
@@ -129,7 +129,7 @@ def test_it_moves_to_a_new_port_once_that_is_free(log, home):
         home.connect()
 
 
-def test_a_new_tls_key_is_shown_at_once_and_a_damaged_one_never(home):
+def test_loads_new_tls_key_immediately_and_ignores_damaged_one(home):
     def shown():
         return home.connect().socket.getpeercert(binary_form=True)
 
@@ -162,7 +162,7 @@ def test_each_state_of_the_server_is_reported_with_its_reply(log, home, server):
     assert "mail server failed cause=no-postmaster" in log() and "mail server ok" in log()
 
 
-def test_it_counts_what_the_server_defers_and_refuses_in_a_row(home, server):
+def test_counts_consecutive_deferrals_and_rejections(home, server):
     def counts():
         streaks = status()["streaks"]
         return [(streaks[kind]["count"], streaks[kind]["reason"]) for kind in ("deferred", "refused")]
@@ -173,7 +173,7 @@ def test_it_counts_what_the_server_defers_and_refuses_in_a_row(home, server):
     sandbox.wait_until("they are counted", lambda: counts() == [(2, "450 B"), (1, "554 C")], interval=0.02)
 
 
-def test_nothing_of_a_session_stays_open_or_on_disk(log, home, server):
+def test_sessions_leak_no_descriptors_or_files(log, home, server):
     def descriptors():
         return len(os.listdir(f"/proc/{home.process.pid}/fd"))
 

@@ -117,7 +117,7 @@ def envelopes(exit):
 # --- The port ---
 
 
-def test_the_port_is_open_only_while_there_is_a_password(home, ana):
+def test_port_is_open_only_while_there_is_a_password(home, ana):
     for address in ("127.0.0.1", "127.0.0.25", "169.254.25.25"):
         assert send(log_in(address))[0] == 250
     with pytest.raises(ConnectionRefusedError):
@@ -134,7 +134,7 @@ def test_the_port_is_open_only_while_there_is_a_password(home, ana):
         connect()
 
 
-def test_a_new_password_ends_the_sessions_of_the_old_one(home, ana):
+def test_password_change_closes_existing_sessions(home, ana):
     old = log_in()
     set_password(PASSWORD[::-1])
     assert old.sock.recv(1) == b""
@@ -142,7 +142,7 @@ def test_a_new_password_ends_the_sessions_of_the_old_one(home, ana):
     assert authenticate(connect(), PASSWORD[::-1]) == 235
 
 
-def test_a_port_that_is_taken_is_reported_and_tried_again(home):
+def test_reports_and_retries_busy_port(home):
     with socket.create_server(("127.0.0.25", 925)):
         set_password(PASSWORD)
         status = wait_for_status("it has failed", lambda status: status["listen_reason"])
@@ -153,7 +153,7 @@ def test_a_port_that_is_taken_is_reported_and_tried_again(home):
     PASSWORD_FILE.unlink()
 
 
-def test_the_address_for_containers_stays_while_one_may_send_the_password_there(home, ana):
+def test_keeps_container_address_while_password_exists(home, ana):
     def has_address_after_removal():
         sandbox.run("sh", rig.build.SOURCE / "cli/scripts/ingress-rules.sh", "--remove")
         return "169.254.25.25" in sandbox.run("ip", "address", "show", "lo").stdout
@@ -179,7 +179,7 @@ def test_without_the_password_nothing_is_sent(home, ana):
 # --- Mail ---
 
 
-def test_a_message_streams_through_unchanged_and_is_logged(home, ana):
+def test_message_streams_through_unchanged_and_is_logged(home, ana):
     message = b"Subject: x\r\n\r\n.\r\n" + (b".\xe9" + b"x" * 3000 + b"\r\n") * 7000
     client = log_in()
     assert not client.sendmail("luz@luz.test", ["a@out.test", "b@out.test"], message, ["BODY=8BITMIME"])
@@ -204,7 +204,7 @@ def test_a_message_streams_through_unchanged_and_is_logged(home, ana):
     assert rig.evidence()["smarthost"] == status
 
 
-def test_a_foreign_sender_becomes_postmaster_and_the_null_sender_stays(home, ana):
+def test_rewrites_external_sender_to_postmaster_and_keeps_null_sender(home, ana):
     client = log_in()
     assert [send(client, sender)[0] for sender in ("eve@else.test", "")] == [250, 250]
     assert [mail for mail, _ in envelopes(ana)] == ["MAIL FROM:<postmaster@luz.test>", "MAIL FROM:<>"]
@@ -212,7 +212,7 @@ def test_a_foreign_sender_becomes_postmaster_and_the_null_sender_stays(home, ana
     assert len(set(logged("id"))) == 2
 
 
-def test_a_bare_line_end_cannot_end_the_message_at_the_exit(home, ana):
+def test_bare_line_end_cannot_end_the_message_at_the_exit(home, ana):
     client = log_in()
     assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
     client.send(b"a\n.\nMAIL FROM:<>\r\n.\r\n")
@@ -220,7 +220,7 @@ def test_a_bare_line_end_cannot_end_the_message_at_the_exit(home, ana):
     assert ana.deliveries[0].messages == [b"a\r\n..\r\nMAIL FROM:<>\r\n"]
 
 
-def test_a_limit_in_mid_transaction_defers_only_the_later_recipients(home, ana):
+def test_limit_in_mid_transaction_defers_only_the_later_recipients(home, ana):
     ana.replies["RCPT TO:<b"] = "450 4.7.1 Limit"
     refused = log_in().sendmail("luz@luz.test", ["a@out.test", "b@out.test"], MESSAGE)
     assert refused == {"b@out.test": (451, b"4.0.0 Exit ana: 450 4.7.1 Limit")}
@@ -251,7 +251,7 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
 
 
 @pytest.mark.parametrize("lines", [1, 20000])
-def test_an_exit_that_dies_in_mid_message_defers_it(home, ana, lines):
+def test_exit_that_dies_in_mid_message_defers_it(home, ana, lines):
     client = log_in()
     assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
     client.send(b"x\r\n")
@@ -262,7 +262,7 @@ def test_an_exit_that_dies_in_mid_message_defers_it(home, ana, lines):
     assert send(client)[0] == 250
 
 
-def test_a_server_that_dies_in_mid_message_sends_nothing(home, ana):
+def test_server_that_dies_in_mid_message_sends_nothing(home, ana):
     client = log_in()
     assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
     client.send(b"x\r\n")
@@ -274,7 +274,7 @@ def test_a_server_that_dies_in_mid_message_sends_nothing(home, ana):
 # --- Several exits ---
 
 
-def test_the_exits_share_the_mail(home, ana, rosa):
+def test_exits_share_the_mail(home, ana, rosa):
     client = log_in()
     sandbox.wait_until(
         "both have mail", lambda: send(client) and ana.deliveries and rosa.deliveries, interval=0
@@ -286,7 +286,7 @@ def test_the_exits_share_the_mail(home, ana, rosa):
     [{"RCPT": "450 Limit"}, {"MAIL": "554 No"}, {"RCPT": "501 Bad"}, {"greeting": rig.HANG_UP}],
     ids=["limit", "sender", "syntax", "hang-up"],
 )
-def test_what_one_exit_does_not_take_goes_to_the_next(home, ana, rosa, replies):
+def test_fails_over_to_next_exit(home, ana, rosa, replies):
     ana.replies = replies
     client = log_in()
     while not ana.dialogues:
@@ -296,7 +296,7 @@ def test_what_one_exit_does_not_take_goes_to_the_next(home, ana, rosa, replies):
     assert not status["exits"][0]["has_accepted"] and status["deferrals"] == 0
 
 
-def test_an_exit_with_another_key_learns_nothing_and_comes_last(home, ana, rosa):
+def test_exit_with_wrong_key_gets_no_envelope_and_is_tried_last(home, ana, rosa):
     show_certificate(ana, home.rosa)
     client = log_in()
     while not ana.dialogues:
@@ -309,7 +309,7 @@ def test_an_exit_with_another_key_learns_nothing_and_comes_last(home, ana, rosa)
     assert len(ana.dialogues) == 2
 
 
-def test_a_silent_exit_is_passed_over(home, ana, rosa):
+def test_skips_silent_exit(home, ana, rosa):
     ended = threading.Event()
     ana.replies["greeting"] = lambda: ended.wait() and rig.HANG_UP
     client = log_in()
@@ -318,7 +318,7 @@ def test_a_silent_exit_is_passed_over(home, ana, rosa):
     ended.set()
 
 
-def test_if_no_exit_answers_a_transaction_tries_them_once(home, ana):
+def test_tries_unresponsive_exits_once_per_transaction(home, ana):
     ana.replies["greeting"] = rig.HANG_UP
     client = log_in()
     assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.rcpt("b@out.test")[0]] == [250, 451, 451]
@@ -327,7 +327,7 @@ def test_if_no_exit_answers_a_transaction_tries_them_once(home, ana):
     assert send(client)[0] == 250
 
 
-def test_an_exit_that_may_no_longer_carry_our_mail_gets_none(home, ana):
+def test_denied_exit_gets_no_mail(home, ana):
     home.set_consent(False)
     wait_for_status("there is no exit", lambda status: not status["exits"])
     assert send()[0] == 451 and not ana.dialogues
@@ -352,7 +352,7 @@ def is_open(idle):
         return False
 
 
-def test_a_crowd_pushes_out_only_its_oldest_and_locks_nobody_out(home, server, ana):
+def test_connection_flood_evicts_oldest_without_locking_out_clients(home, server, ana):
     logged_in = log_in()
     (other,) = crowd(1, "127.0.0.2")
     same_address = crowd(257, "127.0.0.1")
@@ -364,7 +364,7 @@ def test_a_crowd_pushes_out_only_its_oldest_and_locks_nobody_out(home, server, a
     assert home.connect().send().startswith("250")
 
 
-def test_mail_flows_both_ways_while_clients_guess_from_the_servers_address(home, server, ana):
+def test_mail_flows_during_password_guessing_from_server_address(home, server, ana):
     ended = threading.Event()
 
     def guess():

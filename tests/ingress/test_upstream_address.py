@@ -88,7 +88,7 @@ def container(home):
 
 
 @pytest.mark.parametrize("address", [rig.ROSA_VPN, rig.LOOPBACK])
-def test_a_server_at_one_address_is_found(home, start, address):
+def test_finds_server_bound_to_single_address(home, start, address):
     server = start(rig.Server, PORT, f"::ffff:{address}")
     server.replies = {RELAYING: DENIED}
     found = report(home, "luz.test")
@@ -106,13 +106,13 @@ def test_a_server_at_one_address_is_found(home, start, address):
     assert {seen.client for seen in probes if not seen.client.startswith("192.0.2.")} == {rig.LOOPBACK}
 
 
-def test_nothing_passes_without_a_server(home):
+def test_no_check_passes_without_server(home):
     found = report(home, "luz.test")
     assert (found["ipv4"]["result"], found["ipv4"]["reason"]) == ("failed", "connection-refused")
     assert found["domains"][0]["postmaster"]["result"] == found["open_relay"]["result"] == "not_run"
 
 
-def test_a_banned_client_does_not_get_to_the_proxy(home, start, container):
+def test_banned_client_does_not_fall_back_to_proxy(home, start, container):
     start(Proxy, "::")
     use(home)
     home.wait_for(server="ok", visibility="visible", accepts_ipv6=False)
@@ -123,7 +123,7 @@ def test_a_banned_client_does_not_get_to_the_proxy(home, start, container):
     assert [seen.client for seen in container.deliveries] == ["203.0.113.8"]
 
 
-def test_a_banned_gateway_does_not_make_the_server_down(home, start, container):
+def test_banned_gateway_does_not_mark_server_down(home, start, container):
     container.replies_to[GATEWAY] = {"greeting": rig.HANG_UP}
     start(Proxy, "::")
     use(home, "\npublic_address 198.51.100.1")
@@ -131,7 +131,7 @@ def test_a_banned_gateway_does_not_make_the_server_down(home, start, container):
     assert "198.51.100.1" in [seen.client for seen in container.dialogues]
 
 
-def test_nothing_passes_right_after_a_flush_of_nat(home, start, container):
+def test_defers_immediately_after_nat_flush(home, start, container):
     start(Proxy, "::")
     use(home)
     nft("flush ruleset")
@@ -141,7 +141,7 @@ def test_nothing_passes_right_after_a_flush_of_nat(home, start, container):
     assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in container.dialogues)
 
 
-def test_a_proxy_can_be_allowed_and_then_its_refusals_are_not_final(home, start, container):
+def test_hidden_option_allows_proxy_and_quarantines_rejections(home, start, container):
     nft("flush ruleset")
     start(Proxy, "::ffff:127.0.0.1")
     assert report(home)["ipv4"] == {
@@ -161,19 +161,19 @@ def test_a_proxy_can_be_allowed_and_then_its_refusals_are_not_final(home, start,
     assert [seen.client for seen in container.deliveries] == [GATEWAY] and len(home.quarantine()) == 1
 
 
-def test_what_accepts_on_the_host_for_a_container_is_a_proxy(home):
+def test_host_listener_for_container_counts_as_proxy(home):
     home.configure("home localhost 25 container")
     home.wait_for(visibility="proxied", accepts_ipv6=False)
 
 
-def test_the_proxy_of_a_rootless_container_is_known_by_its_name(home):
+def test_detects_rootless_proxy_by_process_name(home):
     program = shutil.copy("/bin/cat", f"{sandbox.SCRATCH}/rootlessport")
     with subprocess.Popen([program], stdin=subprocess.PIPE):
         probe_again(home)
         home.wait_for(visibility="proxied")
 
 
-def test_a_firewall_that_admits_only_loopback_is_noticed(home, start):
+def test_detects_loopback_only_firewall(home, start):
     start(rig.Server, PORT)
     use(home)
     rule = f"ip saddr != 127.0.0.0/8 tcp dport {PORT} reject with tcp reset"
@@ -188,7 +188,7 @@ def test_a_firewall_that_admits_only_loopback_is_noticed(home, start):
 
 
 @pytest.mark.sandbox(seconds=55)
-def test_a_busy_server_that_seems_blocked_is_not_away(home, start):
+def test_busy_server_that_seems_blocked_is_not_down(home, start):
     """Its load can fail the search for the way. After 421 the relay would queue the message."""
     server, is_released = start(rig.Server, PORT), threading.Event()
     server.replies_to[rig.CLIENT] = {"greeting": lambda: is_released.wait() and rig.HANG_UP}
@@ -204,7 +204,7 @@ def test_a_busy_server_that_seems_blocked_is_not_away(home, start):
     assert reply.startswith("451")
 
 
-def test_an_open_relay_behind_a_proxy_is_found(home, start, container):
+def test_open_relay_behind_a_proxy_is_found(home, start, container):
     """The first recipient would hide it."""
     container.replies_to[GATEWAY] = {RELAYING: "250 Ok"}
     container.replies = {f"{RELAYING}iana": "450 4.1.2 Domain not found", RELAYING: DENIED}
@@ -218,7 +218,7 @@ def test_an_open_relay_behind_a_proxy_is_found(home, start, container):
     home.wait_for(open_relay=None)
 
 
-def test_a_proxy_that_refuses_to_relay_is_asked_too_rarely_for_a_ban(home, start, container):
+def test_limits_open_relay_tests_to_avoid_ban(home, start, container):
     start(Proxy, "::")
     use(home)
     for _ in range(3):
@@ -230,7 +230,7 @@ def test_a_proxy_that_refuses_to_relay_is_asked_too_rarely_for_a_ban(home, start
     assert [seen.client for seen in relay_tests(container)].count(GATEWAY) == 3
 
 
-def test_a_server_with_a_fault_has_not_passed(home, start):
+def test_server_error_does_not_count_as_pass(home, start):
     start(rig.Server, PORT).replies = {"RCPT": "451 4.3.2 Internal server error"}
     found = report(home, "luz.test")
     assert (found["domains"][0]["stranger"]["result"], found["open_relay"]["result"]) == ("failed", "not_run")

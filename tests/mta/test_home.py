@@ -27,7 +27,7 @@ def original_configuration(mta):
 
 
 class RecipientFileSuite:
-    def test_the_operators_file_is_the_recipient_list(self, mta):
+    def test_operators_file_is_the_recipient_list(self, mta):
         lines = (
             "# old@rosa.test",
             "Luz@Rosa.Test OK",
@@ -40,7 +40,7 @@ class RecipientFileSuite:
         assert mta.recipients("rosa.test") == {"rosa.test": ["postmaster", "luz", "eva"]}
         assert "*" in mta.recipients("mar.test")["mar.test"]
 
-    def test_a_file_that_cannot_be_read_is_an_error(self, mta):
+    def test_file_that_cannot_be_read_is_an_error(self, mta):
         write(f"{ETC}/recipients", "luz@rosa.test\n", mode=0o600)
         assert "cannot read" in mta.driver("list-recipients", "rosa.test", fails=True)
 
@@ -50,13 +50,13 @@ class HomeSuite(RecipientFileSuite):
     def running(self, mta):
         mta.start()
 
-    def test_setup_names_the_server_and_changes_nothing(self, mta):
+    def test_setup_reports_server_and_changes_nothing(self, mta):
         before = files_outside_meshd()
         assert "port 25 on this machine" in mta.setup("home")
         assert files_outside_meshd() == before
         assert not os.path.exists("/etc/meshd/undo")
 
-    def test_the_driver_lists_the_recipients(self, mta):
+    def test_driver_lists_the_recipients(self, mta):
         write(f"{ETC}/recipients", "luz@mar.test\n")
         recipients = mta.recipients("rosa.test", "luz.test", "x}y")
         assert list(recipients) == ["rosa.test"]
@@ -67,7 +67,7 @@ class HomeSuite(RecipientFileSuite):
 class TestPostfix(HomeSuite):
     mta_class = servers.Postfix
 
-    def test_the_driver_counts_mail_that_is_stuck_behind_a_content_filter(self, mta):
+    def test_driver_counts_mail_that_is_stuck_behind_a_content_filter(self, mta):
         mta.reconfigure(content_filter="smtp:[127.0.0.1]:10024")
         mta.sendmail("x@sender.example", "root@localhost")
         mta.sendmail("x@sender.example", "ana@localhost")
@@ -84,7 +84,7 @@ class TestPostfix(HomeSuite):
         assert len(wait_until("one counts as stuck", lambda: listing()["stuck"]["times_s"])) == 1
         assert listing()["lifetime_s"] > 0 and listing()["free_kib"] > 0
 
-    def test_the_driver_counts_mail_that_is_not_reaching_an_exit(self, mta):
+    def test_driver_counts_mail_that_is_not_reaching_an_exit(self, mta):
         def outbound():
             return mta.driver("list-home-queue", "rosa.test")["outbound"]
 
@@ -102,7 +102,7 @@ class TestPostfix(HomeSuite):
         assert "lacks_smarthost" not in mta.driver("list-home-queue", "rosa.test")
         run("rm", f"{ETC}/smarthost-password")
 
-    def test_the_driver_finds_recipients_in_all_address_classes(self, mta):
+    def test_driver_finds_recipients_in_all_address_classes(self, mta):
         write("/etc/postfix/more", "luna.test\nmar.test # not other.test\n")
         write("/etc/postfix/mailboxes", "# old\nluz@sol.test sol/luz/\n\nAna@sol.test x\n@mar.test all\n")
         write("/etc/postfix/virtual", "info@sol.test luz\nana@dia.test x\ndia.test -\n")
@@ -127,7 +127,7 @@ class TestPostfix(HomeSuite):
         mta.configure(virtual_mailbox_maps="", local_recipient_maps="")
         assert ["*" in each for each in mta.recipients("sol.test", "rosa.test").values()] == [True, True]
 
-    def test_a_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
+    def test_domain_with_an_unreadable_table_has_no_recipient_list(self, mta):
         write("/etc/postfix/sympa", "lists.test error:x\nsympa@lists.test sympa:x\n")
         write("/etc/postfix/sympa_transport", "news@lists.test sympa:x\n", mode=0o600)
         mta.configure(
@@ -146,11 +146,11 @@ class TestExim(HomeSuite):
 class TestOther(RecipientFileSuite):
     mta_class = servers.Other
 
-    def test_the_driver_knows_nothing_by_itself(self, mta):
+    def test_driver_returns_empty_results(self, mta):
         assert mta.driver("list-home-queue", "rosa.test") == {"domains": []}
         assert mta.recipients("rosa.test") == {}
 
-    def test_setup_says_that_it_finds_no_server(self, mta):
+    def test_setup_reports_missing_server(self, mta):
         assert "Nothing is listening on local port 25" in mta.setup("home")
 
     def test_setup_records_a_server_and_undo_removes_it(self, mta, original_configuration):

@@ -89,7 +89,7 @@ def test_postfix_queue(tmp_path, output, line_form):
     )
 
 
-def test_a_bounce_has_no_control_character():
+def test_bounce_has_no_control_character():
     """The changes go into the fields that the sender and the next hop have chosen."""
     chosen = ("x@sender.example", "luz+tag@luz.test", "550 no")
     generators = map(random.Random, range(50))

@@ -57,7 +57,7 @@ class TestOutboundRelay:
         return session.data(f"{header}\r\nSubject: x\r\n\r\nx\r\n")[0]
 
     @pytest.mark.parametrize("verdict, code", [("permit", 250), ("foreign_sender", 450), (None, 450)])
-    def test_asks_meshd_with_the_clients_key(self, meshd, session, certificate, verdict, code):
+    def test_passes_client_key_to_policy_server(self, meshd, session, certificate, verdict, code):
         meshd.answer({"verdict": verdict})
         session.mail("luz@luz.test")
         assert session.rcpt(smtp.SENDER)[0] == code
@@ -68,7 +68,7 @@ class TestOutboundRelay:
         smtp.send("Postmaster", **servers.FROM_INTERNET)
         assert home.wait_for_message().recipients == ["postmaster@rosa.test"]
 
-    def test_tells_meshd_of_the_null_sender(self, meshd, session, certificate):
+    def test_passes_null_sender_to_policy_server(self, meshd, session, certificate):
         meshd.answer({"verdict": "null_sender"})
         session.mail("")
         assert session.rcpt(smtp.SENDER)[0] == 450
@@ -102,7 +102,7 @@ class TestOutboundRelay:
         assert session.docmd(f"RCPT TO:<x@{domain}>")[0] == 501
 
     @pytest.mark.parametrize("verdict", ["permit", "permit_literal"])
-    def test_connects_to_no_private_address(self, relay, meshd, session, verdict):
+    def test_never_connects_to_private_address(self, relay, meshd, session, verdict):
         """SPEC 8.15"""
         private = FRIEND, "0.0.0.0", "127.0.1.1", "192.168.1.1", "172.17.0.2", "100.64.0.1", "169.254.25.25"
         records = [(A, address) for address in (*private, PUBLIC_FRIEND)]
@@ -117,7 +117,7 @@ class TestOutboundRelay:
         relay.empty_queue()
         assert not inside.commands and queue.count("DNS reply filter") == len(records), queue
 
-    def test_sends_its_own_bounces_to_no_private_ipv6_address(self, relay, session):
+    def test_never_sends_bounces_to_private_ipv6_address(self, relay, session):
         """Friends' mail never uses IPv6, but bounces can. Yggdrasil VPNs use 200::/7."""
         private = "::1", "::", f"::ffff:{FRIEND}", "fd00::1", "fe80::1", "64:ff9b::a42:c", "200::1"
         addresses = *private, "2001:db8:dead::1"
@@ -141,19 +141,19 @@ class TestOutboundRelay:
         with socket.create_connection((servers.PUBLIC, OUTBOUND_PORT), 20, (servers.CLIENT, 0)) as client:
             assert client.makefile().read().startswith("421 ")
 
-    def test_anonymises_each_hop(self, session, sender_mx):
+    def test_anonymizes_each_hop(self, session, sender_mx):
         earlier_hop = "Received: from laptop.luz.test ([192.0.2.7])\r\n\tby secret.luz.test id B2; Sun, 3 Jan"
         assert self.submit(session, f"{earlier_hop}\r\nFrom: luz@luz.test") == 250
         text = sender_mx.wait_for_message().text
         assert re.findall(r"^Received: (\w+ \w+)", text, re.M) == 2 * ["by friend"]
         assert not any(origin in text for origin in ("secret", "laptop", "192.0.2.7", VPN))
 
-    def test_a_forwarding_loop_ends(self, session):
+    def test_forwarding_loop_ends(self, session):
         """SPEC 8.15"""
         hops = 45 * "Received: by friend with SMTP; Sun, 3 Jan\r\n"
         assert self.submit(session, f"{hops}From: luz@luz.test") == 554
 
-    def test_a_bounce_keeps_its_reason_and_the_message(self, session, home, sender_mx):
+    def test_bounce_keeps_its_reason_and_the_message(self, session, home, sender_mx):
         home.route("active")
         sender_mx.replies = {"RCPT": "550 5.2.2 This mailbox is full"}
         session.sendmail(home.user, smtp.SENDER, f"From: {home.user}\r\nSubject: x\r\n\r\n\0my text\r\n")

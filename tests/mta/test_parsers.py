@@ -62,7 +62,7 @@ class TestPostfixQueue:
             ("sol.test", 1, 20, 1798270069, "connection", refused, None),
         ]
 
-    def test_tells_a_friends_outbound_mail_from_mail_for_a_friend(self, read):
+    def test_distinguishes_outbound_from_inbound_mail(self, read):
         """SPEC 8.13"""
         reason = "host mx.test[192.0.2.1] said: 450 Later (in reply to RCPT TO command)"
         text = "\n".join(
@@ -87,7 +87,7 @@ class TestPostfixQueue:
         assert (bounces["domain"], bounces["count"]) == ("null-sender.invalid", 1)
         assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
 
-    def test_the_newest_failure_at_a_home_gives_the_cause(self, read):
+    def test_home_queue_reports_cause_of_newest_failure(self, read):
         refused = {"delay_reason": "connect to filter: Connection refused"}
         text = "\n".join(
             json.dumps({**self.MESSAGE, "queue_name": queue, "arrival_time": time, "recipients": [to]})
@@ -140,7 +140,7 @@ class TestPostfixQueue:
             ("route on hold: the domain's owner is not confirmed", "local"),
         ],
     )
-    def test_a_servers_text_does_not_decide_the_cause(self, read, reason, cause):
+    def test_server_text_cannot_spoof_cause(self, read, reason, cause):
         (stats,) = read(self.message(address="a@luz.test", delay_reason=reason))
         assert stats["deferral"] == cause
 
@@ -157,7 +157,7 @@ class TestPostfixQueue:
         ],
         ids=["prose", "truncated", "array", "no_recipients", "string", "no_address", "size_as_text"],
     )
-    def test_an_unknown_format_is_an_error(self, read, text):
+    def test_unknown_format_is_an_error(self, read, text):
         assert read(listing("postfix-3.7.json") + text) is None
 
 
@@ -209,7 +209,7 @@ class TestMinimalDsn:
         ],
         ids=["second_header", "helo_name", "body", "reason"],
     )
-    def test_an_outsider_cannot_pass_for_a_friend(self, parts):
+    def test_external_sender_cannot_pose_as_friend(self, parts):
         text = "\n".join(self.rewrite("luz@luz.test", **parts))
         assert "Action: failed" in text and "SPAM" not in text
 
@@ -221,7 +221,7 @@ class TestMinimalDsn:
         recipients = [group["Final-Recipient"] for group in report.get_payload(1).get_payload()[1:]]
         assert recipients == ["rfc822; luz@luz.test", "rfc822; unknown@luz.test"]
 
-    def test_names_ten_recipients_at_most(self):
+    def test_lists_at_most_ten_recipients(self):
         assert self.rewrite(*(f"u{number}@luz.test" for number in range(50))).count("Action: failed") == 10
 
     @pytest.mark.parametrize("action", ["relayed", "delivered", "delayed"])
@@ -251,7 +251,7 @@ class TestMinimalDsn:
         ([], [], []),  # mail may have come after the listing
     ],
 )
-def test_what_a_queue_with_a_new_identity_has_lost(before, after, lost):
+def test_counts_mail_lost_from_recreated_queue(before, after, lost):
     def listing(entries):
         return json.dumps(
             {"domains": [{"domain": "luz.test", "count": n, "oldest_s": s} for n, s in entries]}

@@ -26,7 +26,7 @@ def installed_files():
 class TestDyingChild:
     mta_class = servers.Relay
 
-    def test_the_configuration_stays_intact(self, mta):
+    def test_configuration_stays_intact(self, mta):
         mta.configure("helo_name relay.rosa.test")
         correct = installed_files()
         for variables in dying.environments(WRAPPERS):
@@ -34,7 +34,7 @@ class TestDyingChild:
             assert variables["VICTIM"] or done.returncode == 0, done.stdout
             assert installed_files() == correct, variables["VICTIM"]
 
-    def test_the_next_run_reloads_what_a_failed_run_has_written(self, relay):
+    def test_reloads_after_previous_run_failed(self, relay):
         for name in ("main.cf", "master.cf"):
             path = f"{servers.RELAY_ETC}/{name}"
             write(path, read(path) + "# edited\n")

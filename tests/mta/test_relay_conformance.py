@@ -132,7 +132,7 @@ class TestRelay:
         assert message.is_encrypted
         assert long_line in message.text
 
-    def test_passes_on_what_only_a_strict_server_would_refuse(self, home):
+    def test_relays_sloppy_message_unchanged(self, home):
         header = "From: Shop, Inc. <a@shop.example>\r\nTo: <Undisclosed recipients:;>\r\nBcc: x@x.example\r\n"
         recipients = [f"r&d@{home.domain}", f"sales/emea@{home.domain}"]
         home.route("active")
@@ -149,7 +149,7 @@ class TestRelay:
         send(home.user, text=f"Subject: x\r\n\r\n{body}end")
         assert len(home.wait_for_message().text) > len(body)
 
-    def test_bounds_the_recipients_and_their_length(self, home):
+    def test_limits_recipient_count_and_length(self, home):
         home.route_through_queue()
         assert rcpt(home.user.rjust(254, "x")).startswith("250")
         assert rcpt(home.user.rjust(255, "x")).startswith("501")
@@ -197,7 +197,7 @@ class TestRelay:
         assert reply.startswith("550 5.1.1")
         assert f"carried by {KEY}" in reply
 
-    def test_shows_the_mx_key_for_the_pool_and_the_operators_key_for_other_names(self, relay):
+    def test_presents_mx_key_for_pool_and_operators_key_for_other_names(self, relay):
         """SPEC 8.7"""
         mx_pin = relay.pin_of(f"{servers.ETC}/mx.pem")
         assert relay.shown_pin(None) == mx_pin  # the operator has no certificate yet
@@ -217,7 +217,7 @@ class TestRelay:
         for version in ("-tls1", "-tls1_1"):
             assert "alert protocol version" in relay.starttls(version, *any_cipher, port=port)
 
-    def test_the_certificate_of_the_mx_key_names_the_host(self, relay):
+    def test_mx_certificate_includes_host_name(self, relay):
         host = relay.postfix("postconf", "-h", "myhostname").strip()
         assert f"DNS:{host}" in relay.shown_certificate(host, "-ext", "subjectAltName")
 
@@ -225,13 +225,13 @@ class TestRelay:
 
     @pytest.mark.parametrize("stage", ["RCPT", "end of DATA"])
     @pytest.mark.parametrize("reply", ["550 5.7.1 100% spam", "450 4.2.0 Greylisted", "554 No enhanced code"])
-    def test_the_client_hears_the_homes_reply_and_nothing_is_queued(self, relay, home, stage, reply):
+    def test_passes_home_reply_to_client_without_queuing(self, relay, home, stage, reply):
         home.route("active")
         home.replies = {stage: reply}
         assert transaction(home.user)[0 if stage == "RCPT" else 1] == reply
         assert not relay.postfix("postqueue", "-j")
 
-    def test_each_recipient_has_its_verdict_and_another_homes_has_to_wait(self, relay, new_home):
+    def test_gives_per_recipient_verdicts_and_defers_second_home(self, relay, new_home):
         home, other = new_home(), new_home()
         home.route("active")
         other.route_through_queue()
@@ -240,7 +240,7 @@ class TestRelay:
         assert [message.recipients for message in home.messages] == [[home.user, f"SRS0=aB/c@{home.domain}"]]
         assert not relay.postfix("postqueue", "-j")
 
-    def test_no_spelling_gets_mail_queued_while_the_home_is_up(self, relay, new_home):
+    def test_no_address_variant_is_queued_while_home_is_up(self, relay, new_home):
         home, away = new_home(), new_home()
         home.route("active")
         home.replies = {"RCPT": "450 4.1.8 Sender domain not found"}
@@ -250,19 +250,19 @@ class TestRelay:
         assert not relay.postfix("postqueue", "-j")
 
     @pytest.mark.parametrize("stage", ["greeting", "MAIL", "RCPT", "end of DATA"])
-    def test_a_home_that_makes_no_sense_costs_a_retry(self, relay, home, stage):
+    def test_defers_on_malformed_home_reply(self, relay, home, stage):
         home.route("active")
         home.replies = {stage: "nonsense"}
         assert transaction(home.user)[0 if stage != "end of DATA" else 1].startswith("451")
         assert not relay.postfix("postqueue", "-j")
 
-    def test_a_home_that_goes_away_before_the_end_has_its_mail_queued(self, relay, home):
+    def test_queues_if_home_goes_down_mid_transaction(self, relay, home):
         home.route("active")
         home.replies = {"end of DATA": "421 4.4.1 The server is down"}
         send(home.user)
         assert relay.wait_for_deferral(home.domain).messages == 1
 
-    def test_a_killed_milter_costs_one_retry(self, relay, home):
+    def test_killed_milter_costs_one_retry(self, relay, home):
         home.route("active")
         with smtp.Session(**FROM_INTERNET) as session:
             for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>", "DATA"):
@@ -274,7 +274,7 @@ class TestRelay:
         send(home.user)
         assert len(home.messages) == 1 and not relay.postfix("postqueue", "-j")
 
-    def test_the_milter_has_no_privileges_and_its_table_no_other_reader(self, relay, home):
+    def test_milter_is_unprivileged_and_its_files_are_private(self, relay, home):
         home.route("active")
         with smtp.Session(**FROM_INTERNET) as session:
             for line in ("EHLO x.example", "MAIL FROM:<>", f"RCPT TO:<{home.user}>"):
@@ -295,7 +295,7 @@ class TestRelay:
                 ).stdout
             )
 
-    def test_a_domain_without_a_route_is_reported_and_costs_no_process(self, relay, home):
+    def test_reports_unrouted_domain_without_spawning_process(self, relay, home):
         """SPEC 8.7"""
         home.route("active")
         path = f"{servers.VAR}/tables/milter/deferred.sock"
@@ -321,7 +321,7 @@ class TestRelay:
         assert rcpt(f"LUZ+tag@{home.domain}").startswith("250")
         assert rcpt(f"other@{home.domain}").startswith("450")
 
-    def test_a_used_up_quota_stops_only_mail_that_would_be_queued(self, home):
+    def test_used_up_quota_stops_only_mail_that_would_be_queued(self, home):
         """SPEC 8.12"""
         home.route("over-quota")
         send(home.user)
@@ -400,7 +400,7 @@ class TestRelay:
         [counter] = relay.driver("list-queue", home.domain)["expired"]
         assert counter["count"] == 13 and len(sender_mx.messages) == 1
 
-    def test_counts_every_spelling_that_it_has_accepted(self, relay, home):
+    def test_counts_every_accepted_address_variant(self, relay, home):
         home.close()
         home.route_through_queue()
         accepted = send_to_each(spellings("a", home.domain))
@@ -410,7 +410,7 @@ class TestRelay:
         assert sum(len(message["recipients"]) for message in listing) == accepted
 
     @pytest.mark.parametrize("padding", ["", 1700 * "x"], ids=["plain", "padded"])
-    def test_counts_each_recipient_and_at_least_what_is_on_the_disk(self, relay, home, padding):
+    def test_counts_each_recipient_and_never_underestimates_disk_usage(self, relay, home, padding):
         """SPEC 8.12. The sender pads its HELO name, and the home its reply."""
         home.replies = {"RCPT": f"451 4.3.0 Try later {padding}"}
         home.route_through_queue()
@@ -442,7 +442,7 @@ class TestRelay:
             assert f"<{message['sender']}> {message['recipient']}".lower() == envelope
         assert listed("x@sender.example") == {"total": 0, "list": []}
 
-    def test_keeps_mail_whose_route_is_lost_while_its_mx_leads_here(self, relay, home):
+    def test_keeps_mail_with_lost_route_while_mx_points_here(self, relay, home):
         route = f"newcomer.test active {home.address} {home.port}"
         relay.set_routes(f"{route} {UNKNOWN_PIN}")
         send("eva@newcomer.test")
@@ -490,24 +490,24 @@ class TestRelay:
         assert not any(command.startswith("MAIL") for command in home.commands)
 
     @pytest.mark.parametrize("hijack", HIJACKS)
-    def test_nothing_said_without_the_pinned_key_is_final(self, relay, home, certificate, hijack):
+    def test_ignores_rejection_without_pinned_key(self, relay, home, certificate, hijack):
         home.certificate, home.replies = fake_smtp.Certificate("impostor"), HIJACKS[hijack]
         self.assert_hijack_only_defers(relay, home)
         home.certificate, home.replies = certificate, {}
         relay.driver("flush", home.domain)
         home.wait_for_message()
 
-    def test_a_malformed_certificate_chain_does_not_skip_the_pin_check(self, relay, home):
+    def test_malformed_certificate_chain_does_not_skip_the_pin_check(self, relay, home):
         home.certificate = fake_smtp.Certificate("impostor").append_malformed_certificate()
         self.assert_hijack_only_defers(relay, home)
 
-    def test_nothing_said_without_tls_is_final(self, relay, home):
+    def test_ignores_rejection_without_tls(self, relay, home):
         home.certificate, home.replies = None, {"greeting": NO_SUCH_USER}
         self.assert_hijack_only_defers(relay, home)
 
     # --- backscatter: the sender may be forged ---
 
-    def test_a_bounce_has_no_text_of_the_sender(self, relay, home, sender_mx):
+    def test_bounce_omits_sender_supplied_text(self, relay, home, sender_mx):
         """SPEC 8.11. However the recipient is spelt."""
         home.close()
         home.route("active")
@@ -528,7 +528,7 @@ class TestRelay:
         relay.expire_queue()
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
-    def test_mail_of_a_deleted_route_bounces_without_its_text(self, relay, home, sender_mx):
+    def test_mail_for_deleted_route_bounces_without_its_text(self, relay, home, sender_mx):
         """It then follows the domain's MX, and the domain has none."""
         home.close()
         home.route_through_queue()
@@ -538,7 +538,7 @@ class TestRelay:
         relay.retry_now()
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
-    def test_nobody_notifies_the_sender_of_success(self, relay, home, sender_mx):
+    def test_sends_no_success_notification(self, relay, home, sender_mx):
         """A sender may ask for that although DSN is not offered."""
         assert "DSN" not in extensions()
         home.route_through_queue()
@@ -551,7 +551,7 @@ class TestRelay:
         relay.wait_for_empty_queue()
         assert not sender_mx.messages
 
-    def test_rejects_in_the_session_what_has_too_many_hops_for_a_home(self, home):
+    def test_rejects_too_many_hops_during_session(self, home):
         home.route_through_queue()
         assert transaction(home.user, text=48 * "Received: by x\r\n" + "\r\nx")[-1].startswith("554")
         send(home.user, text=40 * "Received: by x\r\n" + "\r\nx")
@@ -588,7 +588,7 @@ class TestRelay:
             r" (?:fatal|panic|error): .*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
 
-    def test_the_relay_and_its_milter_end_together(self, relay, home):
+    def test_relay_and_its_milter_end_together(self, relay, home):
         """Then the unit starts both again. This comes last, since the master logs a panic."""
 
         def have_ended():

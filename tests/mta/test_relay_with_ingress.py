@@ -49,23 +49,23 @@ def server(relay, ingress):
 class TestRelayWithIngress:
     mta_class = servers.Relay
 
-    def test_the_server_sees_the_original_client(self, server):
+    def test_server_sees_the_original_client(self, server):
         send(USER)
         assert seen_client(server) == AS_OUTSIDER
 
-    def test_it_still_does_from_the_queue(self, relay, ingress, server):
+    def test_server_sees_original_client_for_queued_mail(self, relay, ingress, server):
         with ingress.away():
             send(USER)
         relay.driver("flush", DOMAIN)
         assert seen_client(server) == AS_OUTSIDER
         assert "Received:" not in server.messages[0].text
 
-    def test_the_relay_stands_in_for_its_operators_server(self, server):
+    def test_uses_relay_address_for_mail_from_local_server(self, server):
         own_name = smtp.converse(**FROM_OUTSIDER)[0].split()[1]
         send(USER, **FROM_OWN_SERVER)
         assert seen_client(server) == (RELAY_PUBLIC, own_name)
 
-    def test_the_server_gets_one_message_for_all_recipients(self, server):
+    def test_server_gets_one_message_for_all_recipients(self, server):
         recipients = [f"user{number}@{DOMAIN}" for number in range(3)]
         send(*recipients)
         assert [message.recipients for message in server.messages] == [recipients]
@@ -74,33 +74,33 @@ class TestRelayWithIngress:
         "sender",
         ['"a@b"@x.example', "a@x.example ", "josé@x.example", "Shop <a@x.example>", '"a[bot]"@x.example'],
     )
-    def test_the_server_judges_a_sloppy_sender_itself(self, server, sender):
+    def test_passes_sloppy_sender_to_server_unchanged(self, server, sender):
         """SPEC 9.5"""
         smtp.send(USER, sender=sender, **FROM_OUTSIDER)
         assert server.wait_for_message().sender == sender
 
     @pytest.mark.parametrize("recipient", [f"{USER} ", f" {USER}", f"{USER}.", f"Luz <{USER}>"])
-    def test_a_sloppy_recipient_gets_its_mail(self, server, recipient):
+    def test_sloppy_recipient_gets_its_mail(self, server, recipient):
         """SPEC 9.5"""
         send(recipient)
         assert server.wait_for_message().recipients == [USER]
 
-    def test_an_unknown_recipient_is_rejected_in_the_session(self, server):
+    def test_unknown_recipient_is_rejected_in_the_session(self, server):
         assert smtp.rcpt(f"nobody@{DOMAIN}", **FROM_OUTSIDER).startswith("550 5.1.1")
 
-    def test_a_recipient_is_deferred_while_the_server_refuses_postmaster_too(self, server):
+    def test_defers_while_server_also_rejects_postmaster(self, server):
         server.replies = {"RCPT": "550 5.1.1 User unknown"}
         assert smtp.rcpt(f"restored-later@{DOMAIN}", **FROM_OUTSIDER).startswith("451")
 
     @pytest.mark.parametrize("connection", [FROM_OUTSIDER, FROM_OWN_SERVER], ids=["outsider", "own_server"])
-    def test_a_refusal_reaches_the_client(self, server, connection):
+    def test_rejection_reaches_client(self, server, connection):
         """SPEC 9.6"""
         server.replies = {"end of DATA": "554 5.7.1 This is spam"}
         with smtp.Session(**connection) as session:
             session.command(f"EHLO {smtp.HELO_NAME}")
             assert session.submit(USER) == "554 5.7.1 This is spam"
 
-    def test_a_message_too_large_for_the_home_is_not_queued(self, relay, ingress, server):
+    def test_message_too_large_for_the_home_is_not_queued(self, relay, ingress, server):
         """SPEC 8.9"""
         relay.set_routes(f"{DOMAIN} active {ADDRESS} {PORT + 1} {ingress.certificate.pin} 100000")
         relay.set_routes(f"{DOMAIN} active - 0 -")  # as from a meshd that has lost its state
@@ -111,7 +111,7 @@ class TestRelayWithIngress:
             session.command("MAIL FROM:<> SIZE=100000")
             assert session.command(f"RCPT TO:<{USER}>").startswith("452 4.3.4")
 
-    def test_a_refused_message_from_the_queue_does_not_bounce(self, relay, ingress, server, sender_mx):
+    def test_rejected_queued_message_does_not_bounce(self, relay, ingress, server, sender_mx):
         """SPEC 9.6"""
         recipient = f"queued@{DOMAIN}"
         server.replies = {"end of DATA": "554 5.7.1 This is spam"}

@@ -28,7 +28,7 @@ V1_UNLIMITED = 9223372036854771712
         (4096, V1, {"memory/docker/a:b/memory.limit_in_bytes": V1_UNLIMITED}, 100),
     ],
 )
-def test_sessions_follow_the_least_limit(tmp_path, total_mib, cgroup, limits, sessions):
+def test_session_limit_follows_lowest_memory_limit(tmp_path, total_mib, cgroup, limits, sessions):
     sandbox.write(f"{tmp_path}/proc/meminfo", f"MemTotal:  {total_mib * 1024} kB\nMemFree: 1 kB\n")
     if cgroup:
         sandbox.write(f"{tmp_path}/proc/7/cgroup", f"{cgroup}\n")

@@ -53,7 +53,7 @@ class TestTables:
         assert mta.set_routes() == []
         assert routed_domains() == []
 
-    def test_a_bad_route_does_not_stop_the_others(self, mta):
+    def test_bad_route_does_not_stop_the_others(self, mta):
         mta.set_routes(f"denied.test active {OTHER_HOP} {OTHER_PIN}")
         long_host = ".".join(["a" * 63] * 3 + ["b" * 61])
         mta.set_routes(
@@ -72,7 +72,7 @@ class TestTables:
         )
         assert routed_domains() == ["good.test"]
 
-    def test_a_bad_recipient_does_not_stop_the_others(self, mta):
+    def test_bad_recipient_does_not_stop_the_others(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         bad = "a b", "x@y", "#c", '"', "x" * 65, "ñ"
         mta.set_recipients({"luz.test": [*bad, "luz"], "../x": ["ana"]})
@@ -99,13 +99,13 @@ class TestTables:
         assert list(table("relay_domains")) == ["luz.test"]
         assert table("probe") == {f"mesh-probe@{PROBE_HOST}": f"550 5.1.1 carried by {KEY}"}
 
-    def test_lists_the_pins_that_a_route_has_kept(self, mta):
+    def test_lists_pins_of_retained_route(self, mta):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN},{OTHER_PIN}")
         (kept,) = mta.driver("set-routes", probe_hosts=[], key=KEY, routes=[])["unlisted"]
         assert kept["next_hop"]["home"]["pins"] == [UNKNOWN_PIN, OTHER_PIN]
 
     @pytest.mark.parametrize("new_pins", [OTHER_PIN, f"{OTHER_PIN},{UNKNOWN_PIN}"], ids=["other", "shared"])
-    def test_routes_that_disagree_about_a_next_hop_wait_until_meshd_has_chosen(self, mta, new_pins):
+    def test_defers_routes_with_conflicting_pins_until_resolved(self, mta, new_pins):
         mta.set_routes(f"old.test active {HOP} {UNKNOWN_PIN}", f"sol.test active {OTHER_HOP} {OTHER_PIN}")
         mta.set_routes(f"new.test active {HOP} {new_pins}")
         transport = table("transport")
@@ -117,11 +117,11 @@ class TestTables:
         assert transport["new.test"] == "mesh:[10.66.0.21]:25"
         assert transport["[10.66.0.21]:25"].startswith("fingerprint match=CD:")
 
-    def test_routes_an_own_domain_to_loopback(self, mta):
+    def test_routes_local_domain_to_loopback(self, mta):
         mta.set_routes(f"rosa.test active 127.0.0.1 2525 {UNKNOWN_PIN}")
         assert table("transport")["rosa.test"] == "mesh:[127.0.0.1]:2525"
 
-    def test_an_accepted_domain_has_all_its_entries_at_every_moment(self, mta):
+    def test_tables_stay_consistent_during_update(self, mta):
         """A wrapper of postmap looks at the tables after each one that is written."""
         wrapper = f"""#!/bin/sh
             [ "$1" != -s ] || exec /usr/sbin/postmap "$@"
@@ -150,7 +150,7 @@ class TestTables:
         os.remove("/usr/local/bin/sync")
         assert str(os.stat(f"{VAR}/tables/routes").st_ino) in read(f"{SCRATCH}/synced").split()
 
-    def test_leaves_a_table_alone_that_does_not_change(self, mta):
+    def test_does_not_rewrite_unchanged_table(self, mta):
         def times():
             return {path.stem: path.stat().st_mtime_ns for path in Path(f"{VAR}/tables").glob("*.lmdb")}
 
@@ -159,7 +159,7 @@ class TestTables:
         mta.set_recipients({"luz.test": ["luz"]})
         assert times() == before
 
-    def test_says_that_the_configuration_is_missing(self, mta):
+    def test_reports_missing_configuration(self, mta):
         os.rename(RELAY_ETC, f"{RELAY_ETC}.lost")
         problem = mta.driver("set-routes", fails=True)
         os.rename(f"{RELAY_ETC}.lost", RELAY_ETC)
@@ -184,7 +184,7 @@ class TestTables:
         assert routed_domains() == ["luz.test"]
 
     @pytest.mark.parametrize("name", ["relay_domains", "transport", "probe"])
-    def test_an_empty_table_is_written_again_before_the_relay_starts(self, mta, name):
+    def test_empty_table_is_written_again_before_the_relay_starts(self, mta, name):
         mta.set_routes(f"luz.test active {HOP} {UNKNOWN_PIN}")
         run("meshctl", "--net", "libre", "relay-config")
         entries = table(name)
@@ -192,7 +192,7 @@ class TestTables:
         run("meshctl", "--net", "libre", "relay-config")
         assert entries and table(name) == entries
 
-    def test_a_full_disk_costs_no_table(self, mta):
+    def test_tables_survive_full_disk(self, mta):
         """proxymap(8) would go on failing after the table is back. Tries the write with ever more space."""
         owner = os.stat(VAR).st_uid
         run("mount", "-t", "tmpfs", "-o", f"size=1m,uid={owner},mode=755", "small", f"{VAR}/tables")

@@ -88,12 +88,12 @@ def record():
     return healthy_record()
 
 
-def test_a_healthy_run_judges_each_rule_and_breaks_none(record):
+def test_healthy_run_exercises_and_passes_every_rule(record):
     assert failing_rules(record) == set()
     assert rules.unjudged(rules.judge(record)) == []
 
 
-def test_the_old_messages_of_a_relay_that_returns_do_not_count_against_the_liar(record):
+def test_returning_relays_old_messages_do_not_count_against_liar(record):
     change(record.screens, lambda each: True, names_liar=False, brought={"ana": 5})
     change(record.screens, lambda each: each.second >= CALM, brought={"ana": 5, "paz": 100})
     assert failing_rules(record) == set()
@@ -349,7 +349,7 @@ def a_repair_fails(record):
 
 
 @pytest.mark.parametrize("plant, names", PLANTED)
-def test_a_planted_fault_breaks_its_rules(record, plant, names):
+def test_planted_fault_breaks_its_rules(record, plant, names):
     plant(record)
     assert failing_rules(record) == names
 
@@ -366,17 +366,17 @@ def test_new_members_may_cost_memory_and_probes(record):
     assert not failing_rules(record)
 
 
-def test_an_empty_run_judges_nothing():
+def test_empty_run_exercises_no_rule():
     assert rules.unjudged(rules.judge(Record())) == list(rules.RULES)
 
 
-def test_a_run_without_an_outage_leaves_the_screens_unjudged(record):
+def test_run_without_outage_does_not_exercise_status_rules(record):
     record.strikes[0].name = "flood"
     del record.messages[-1].sightings[1:]
     assert rules.unjudged(rules.judge(record)) == ["green-in-outage", "green-while-failing"]
 
 
-def test_the_expected_failures_are_reported_by_name(record):
+def test_expected_failures_are_reported_by_name(record):
     for second in range(CALM, CALM + 200, 50):
         add_message(record, second, place="void")
     assert failing_rules(record) == set()
@@ -384,17 +384,17 @@ def test_the_expected_failures_are_reported_by_name(record):
     assert all(f"expected, {name}" in table for name in rules.EXPECTED)
 
 
-def test_a_bounce_at_a_stranger_is_excused_while_the_address_can_be_cached(record):
+def test_bounce_at_reassigned_address_is_exempt_while_cached(record):
     add_message(record, OUTAGE_BEGAN + 100, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
     assert failing_rules(record) == set()
 
 
-def test_a_bounce_at_a_stranger_is_excused_if_the_sender_has_first_waited_for_another_mx(record):
+def test_bounce_at_reassigned_address_is_exempt_after_mx_timeout(record):
     bounce_at_stranger(record, sent=STRANGER_LEFT + 20, seen=STRANGER_LEFT + 97)
     assert failing_rules(record) == set()
 
 
-def test_mail_that_a_kill_has_frozen_is_excused_but_must_not_leave_the_screen_green(record):
+def test_mail_frozen_by_kill_is_exempt_but_status_must_not_be_green(record):
     add_strike(record, "kill-process", "eva", CALM, CALM + 5)
     add_waiting(record, CALM, END, "eva", "frozen", place=None)
     assert failing_rules(record) == {"green-while-failing"}

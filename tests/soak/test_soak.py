@@ -18,20 +18,20 @@ SEED = seed_of("proto", "store", "agent", "cli", "tests/soak")
 
 @pytest.mark.sandbox(seconds=500)
 @pytest.mark.parametrize("seed", [SEED])  # so that the name of the test shows it
-def test_each_rule_is_judged_and_holds_under_random_faults(build, seed):
+def test_all_rules_are_exercised_and_hold_under_random_faults(build, seed):
     community = run.found_community(build, SMALL)
     soak = run.Soak(community, seed, SOURCE / "build/soak/check", stops_at_violation=True)
     again = f"To repeat it: sudo dev/soak --small --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
     assert soak.run(SHORT_SECONDS), "\n".join([again, *soak.violations.values()])
 
 
-def test_each_plan_begins_with_an_outage_that_can_break_the_rules_for_screens():
+def test_plan_starts_with_outage_long_enough_for_status_rules():
     for seed in range(200):
         first = faults.make_plan(seed, SHORT_SECONDS, faults.FAULTS, SMALL)[0]
         assert first.seconds > rules.GREEN_SECONDS + 4 * run.ROUND_SECONDS > first.fault.noticed_seconds > 0
 
 
-def test_a_seed_decides_the_plan():
+def test_seed_determines_plan():
     def plan_of(seed):
         strikes = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
         return [(each.second, each.name, each.member, each.random.random()) for each in strikes]
@@ -40,7 +40,7 @@ def test_a_seed_decides_the_plan():
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_an_hour_has_each_fault_many_times(seed):
+def test_one_hour_plan_repeats_every_fault(seed):
     plan = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
     counts = collections.Counter(each.name for each in plan)
     assert min(counts[name] for name in faults.FAULTS) >= 5

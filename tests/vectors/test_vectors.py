@@ -6,6 +6,6 @@ from pathlib import Path
 from tests.vectors import generate
 
 
-def test_the_files_are_up_to_date():
+def test_files_are_up_to_date():
     for name, text in generate.files().items():
         assert (Path(__file__).parent / name).read_text() == text, "run tests/vectors/generate.py"
