@@ -278,7 +278,7 @@ def test_outage_is_reported_and_loses_no_mail(friends):
     luz.sh(f"podman start {container.NAME}")
     friends.wait_until_green()
     luz.type(trace, "Delivered")
-    luz.type_until("meshctl status", " kept ")
+    luz.type_until("meshctl status", " delivered ", "queued message")
 
 
 def drain_postfix(member):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member's machine that runs the image of dev/image under podman, with the options of the README."""
+"""A member's machine that runs the image of dev/image under podman, with the documented options."""
 
 import shutil
 

@@ -93,7 +93,7 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
 
 @pytest.mark.remedy("mx_wrong_name")
 def test_the_server_was_stolen(community, operator):
-    """luz starts again with a new key, as the README says. ana has blocked the old one, rosa not yet."""
+    """luz starts again with a new key, as documented. ana has blocked the old one, rosa not yet."""
 
     def wait_for_old_mx_to_expire(finding):
         """Senders keep using the old server's relays until the TTL expires."""
