@@ -38,9 +38,9 @@ static void poll_vpn_address(struct agent *agent)
 	bool is_missing = !sockaddr_is_local(address);
 
 	if (is_missing != agent->host.lacks_vpn_address)
-		agent_log(agent,
-		        &(struct event){.code = is_missing ? EVENT_VPN_ADDRESS_LOST : EVENT_VPN_ADDRESS_BACK,
-		                .address = address});
+		agent_log(agent, &(struct event){.code = is_missing ? EVENT_VPN_ADDRESS_LOST
+		                                                    : EVENT_VPN_ADDRESS_RESTORED,
+		                         .address = address});
 	agent->host.lacks_vpn_address = is_missing;
 	if (is_missing)
 		transport_drop_all(agent->transport);
@@ -128,8 +128,8 @@ static void poll_network(struct network_view *last, struct agent *agent)
 
 		if (!settings_is_public(settings, &seen))
 			continue;
-		memcpy(view.sightings[count].friend, friend->key, KEY_SIZE);
-		view.sightings[count++].address = seen;
+		memcpy(view.observed_sources[count].friend, friend->key, KEY_SIZE);
+		view.observed_sources[count++].address = seen;
 	}
 	if (memcmp(&view, last, sizeof view) == 0)
 		return;

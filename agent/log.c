@@ -103,7 +103,7 @@ static const struct {
         [EVENT_CONFIG_RELOADED] = {LOG_INFO, "configuration_reloaded", "configuration reloaded"},
         [EVENT_CONFIG_ERROR] = {LOG_ERR, "configuration_rejected", "configuration rejected"},
         [EVENT_VPN_ADDRESS_LOST] = {LOG_WARNING, "vpn_address_missing", "VPN address missing"},
-        [EVENT_VPN_ADDRESS_BACK] = {LOG_NOTICE, "vpn_address_back", "VPN address restored"},
+        [EVENT_VPN_ADDRESS_RESTORED] = {LOG_NOTICE, "vpn_address_back", "VPN address restored"},
         [EVENT_LISTEN_FAILED] = {LOG_ERR, "cannot_listen_for_sessions", "cannot listen for sessions"},
         [EVENT_PUBLIC_ADDRESS_CHANGED] = {LOG_WARNING, "public_address_differs_from_meshdconf",
                 "public address differs from meshd.conf"},

@@ -132,7 +132,7 @@ enum exit_status command_leave(struct cli *cli);
 enum exit_status command_spf_line(struct cli *cli);
 enum exit_status command_alert(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
-enum exit_status command_absence_notice(struct cli *cli);
+enum exit_status command_outage_notice(struct cli *cli);
 enum exit_status command_explain(struct cli *cli);
 enum exit_status command_codes(struct cli *cli);
 enum exit_status command_vpn_monitor(struct cli *cli);

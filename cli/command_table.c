@@ -401,7 +401,7 @@ const struct command command_table[] = {
 		.synopsis = "KIND [SUBJECT...]", .min_arguments = 1, .max_arguments = MANY_ARGUMENTS,
 	},
 	{
-		.name = "absence-notice", .run = command_absence_notice, .group = GROUP_HIDDEN,
+		.name = "absence-notice", .run = command_outage_notice, .group = GROUP_HIDDEN,
 		.synopsis = "away|expiring NAME SECONDS", .min_arguments = 3, .max_arguments = 3,
 	},
 	{.name = "codes", .run = command_codes, .group = GROUP_HIDDEN, .needs_no_net = true},

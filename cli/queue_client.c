@@ -23,7 +23,7 @@ static bool is_pending(const json_t *queues)
 	return false;
 }
 
-enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues)
+enum exit_status queue_client_query(const struct cli *cli, char *address, json_t **queues)
 {
 	char id[sizeof "-9223372036854775808"], *arguments[] = {id};
 	json_t *query;

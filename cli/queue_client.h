@@ -12,10 +12,10 @@
  * Returns EXIT_OK with the list of queues in `*queues`, which the caller json_decref()s; otherwise it has
  * reported the failure.
  */
-enum exit_status queue_client_ask(const struct cli *cli, char *address, json_t **queues);
+enum exit_status queue_client_query(const struct cli *cli, char *address, json_t **queues);
 
 /*
- * Adds the messages in `queues`, from queue_client_ask(), to the entries of `summary`, meshd's answer to
+ * Adds the messages in `queues`, from queue_client_query(), to the entries of `summary`, meshd's answer to
  * `queue`, as their field "messages". The summary is up to a minute old, so where a queue was listed
  * completely, entries are also corrected, added and removed.
  */

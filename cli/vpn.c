@@ -79,7 +79,7 @@ static void add_address(struct vpn_hosts *hosts, const struct address *address)
 }
 
 /* Returns the HOSTS field of our key line: our public host name, or our current public addresses. */
-static struct vpn_hosts own_hosts(const struct cli *cli, const struct settings *settings)
+static struct vpn_hosts key_line_hosts(const struct cli *cli, const struct settings *settings)
 {
 	struct vpn_hosts hosts = {.count = 0};
 	struct public_addresses current;
@@ -101,7 +101,7 @@ void vpn_print_key_line(const struct cli *cli, const struct config *config, cons
 	struct keyline line = {.address = settings->vpn.address,
 	        .port = settings->vpn.port,
 	        .pool = settings->pools[0],
-	        .hosts = own_hosts(cli, settings),
+	        .hosts = key_line_hosts(cli, settings),
 	        .vpn_key = vpn_config_read_key(&cli->paths, &settings->vpn.address)};
 	char text[KEYLINE_BYTES_MAX];
 
@@ -182,7 +182,7 @@ enum exit_status vpn_add_peer(const struct cli *cli, const struct config *config
 {
 	if (!is_managed(cli))
 		return EXIT_OK;
-	if (line->hosts.has_none && own_hosts(cli, &config->settings).has_none)
+	if (line->hosts.has_none && key_line_hosts(cli, &config->settings).has_none)
 		print("%s", _("Neither of you has a public address, so your servers cannot connect to each\n"
 		              "other. You each need a friend who has one.\n"));
 	return run_for_peer(cli, config, "add-peer", line);

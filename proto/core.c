@@ -91,8 +91,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		}
 	} else if (has_prefix(name, PERSIST_TENURE)) {
 		grace_period_restore(&core->members, value);
-	} else if (has_prefix(name, PERSIST_RELAY_ABSENCE)) {
-		relays_restore_absence(&core->members, value);
+	} else if (has_prefix(name, PERSIST_RELAY_DOWNTIME)) {
+		relays_restore_downtime(&core->members, value);
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
 	} else if (has_prefix(name, PERSIST_FRIEND_REMOVAL)) {

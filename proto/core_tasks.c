@@ -6,14 +6,15 @@
 #include "proto/core_state.h"
 #include "proto/ingress/rescue_server.h"
 
-static bool prepare_mta(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_mta_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
 	(void)request;
 	return settings_has_relay_mta(core->ctx.settings);
 }
 
-static bool finish_mta(struct core *core, const struct observation *seen, const struct job_result *result)
+static bool finish_mta_probe(
+        struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	(void)seen;
 	return mta_monitor_on_result(&core->mta, &core->ctx, result);
@@ -205,20 +206,21 @@ static bool finish_delegation(
 	return delegation_on_result(&core->delegation, &core->ctx, result);
 }
 
-static bool prepare_host(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_host_lookup(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
 	return public_address_prepare(&core->ctx, request);
 }
 
-static bool prepare_helo(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_helo_lookup(struct core *core, struct bytes subject, struct job_request *request)
 {
 	(void)subject;
 	memcpy(request->own_key, core->ctx.key, KEY_SIZE);
 	return core->ctx.settings->helo_name.text[0] == '\0';
 }
 
-static bool finish_helo(struct core *core, const struct observation *seen, const struct job_result *result)
+static bool finish_helo_lookup(
+        struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	(void)result;
 	task_refresh(&core->ctx, JOB_EXIT_NAMES, NO_SUBJECT); /* the HELO name may have changed */
@@ -266,12 +268,13 @@ static bool finish_exit_port(
 	return exit_port_on_result(&core->outbound_policy.port, &core->ctx, result);
 }
 
-static bool prepare_home(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_home_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
 	return home_monitor_prepare(&core->home_monitor, subject, request);
 }
 
-static bool finish_home(struct core *core, const struct observation *seen, const struct job_result *result)
+static bool finish_home_probe(
+        struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	return home_monitor_on_result(&core->home_monitor, &core->ctx, seen->subject, result);
 }
@@ -369,12 +372,13 @@ static bool finish_alert(struct core *core, const struct observation *seen, cons
 	return seen->failures == 0;
 }
 
-static bool prepare_relay(struct core *core, struct bytes subject, struct job_request *request)
+static bool prepare_relay_probe(struct core *core, struct bytes subject, struct job_request *request)
 {
 	return reachability_prepare(&core->reachability, &core->ctx, &core->members, subject, request);
 }
 
-static bool finish_relay(struct core *core, const struct observation *seen, const struct job_result *result)
+static bool finish_relay_probe(
+        struct core *core, const struct observation *seen, const struct job_result *result)
 {
 	reachability_on_result(&core->reachability, &core->ctx, &core->members, seen->subject, result);
 	return true;
@@ -394,13 +398,13 @@ static bool finish_canary(struct core *core, const struct observation *seen, con
 }
 
 const struct task_hooks core_task_hooks[JOBS] = {
-        [JOB_RELAY_PROBE] = {prepare_relay, finish_relay},
+        [JOB_RELAY_PROBE] = {prepare_relay_probe, finish_relay_probe},
         [JOB_CANARY] = {prepare_canary, finish_canary},
         [JOB_DANE_LOOKUP] = {NULL, finish_dane},
         [JOB_DOMAIN_AUDIT] = {prepare_audit, finish_audit},
         [JOB_POOL_DNSSEC] = {prepare_dnssec, finish_dnssec},
         [JOB_ALERT] = {prepare_alert, finish_alert},
-        [JOB_MTA_PROBE] = {prepare_mta, finish_mta},
+        [JOB_MTA_PROBE] = {prepare_mta_probe, finish_mta_probe},
         [JOB_INGRESS_STATUS] = {prepare_ingress, finish_ingress},
         [JOB_RELAY_ROSTER] = {prepare_roster, NULL},
         [JOB_QUEUE] = {prepare_queue, finish_queue},
@@ -413,11 +417,11 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_MX_LOOKUP] = {NULL, finish_mx},
         [JOB_MX_HERE] = {prepare_unclaimed, finish_unclaimed},
         [JOB_DELEGATION] = {prepare_delegation, finish_delegation},
-        [JOB_HOST_LOOKUP] = {prepare_host, NULL},
-        [JOB_HELO_LOOKUP] = {prepare_helo, finish_helo},
+        [JOB_HOST_LOOKUP] = {prepare_host_lookup, NULL},
+        [JOB_HELO_LOOKUP] = {prepare_helo_lookup, finish_helo_lookup},
         [JOB_EXIT_NAMES] = {prepare_exit_names, NULL},
         [JOB_EXIT_PORT] = {prepare_exit_port, finish_exit_port},
-        [JOB_HOME_PROBE] = {prepare_home, finish_home},
+        [JOB_HOME_PROBE] = {prepare_home_probe, finish_home_probe},
         [JOB_EXIT_PROBE] = {prepare_exit_probe, finish_exit_probe},
         [JOB_SPF_LOOKUP] = {prepare_spf, finish_spf},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},

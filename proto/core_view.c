@@ -50,7 +50,7 @@ struct node_view core_view_node(const struct core *core)
 	        .route_count = core->routes.count,
 	        .publishers = delegation_publishers(&core->delegation),
 	};
-	const struct member *only_link = trust_graph_sole_link(&core->members, node.publishers);
+	const struct member *only_link = trust_graph_only_link(&core->members, node.publishers);
 
 	for (unsigned i = 0; i < core->members.count; i++)
 		node.member_count += core->members.list[i]->is_member;
@@ -117,7 +117,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .listed = friend != NULL ? &friend->endpoint : NULL,
 	        .exit = relay_status_exit(&core->relay_status, key),
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
-	        .heard_age_s = -1,
+	        .last_seen_age_s = -1,
 	        .is_connected = peers_up(&core->peers, key) != NULL,
 	        .delivered_messages = ingress_monitor_count(&core->ingress, key),
 	        .delivers_no_mail = canary_monitor_missed(&core->canaries, key) > 0,
@@ -127,7 +127,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 
 	if (member != NULL && member_has_card(member)) {
 		view.card = &member->card;
-		view.names_us = member_lists_friend(member, core->ctx.key);
+		view.lists_us_as_friend = member_lists_friend(member, core->ctx.key);
 		view.offers_exit = member->card.offers_outbound && friend != NULL && friend->is_allowed;
 		view.serves_us = member_serves(member, core->members.self);
 		view.is_served = member->card.domains.length > 0 && member_is_friend(member) &&
@@ -145,7 +145,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		                           !former_friends_has(&core->former_friends, member->key);
 		view.in_grace_period = member->in_grace_period;
 		if (member->last_seen_ms != 0 && !view.is_self)
-			view.heard_age_s = max_ms(core->ctx.now.mono_ms - member->last_seen_ms, 0) / 1000;
+			view.last_seen_age_s = max_ms(core->ctx.now.mono_ms - member->last_seen_ms, 0) / 1000;
 		if (member_has_beacon(member) &&
 		        (view.is_self || member_is_alive(member, core->ctx.now.mono_ms)))
 			view.beacon = &member->beacon;

@@ -54,16 +54,16 @@ struct member_view {
 	const struct endpoint *listed;  /* its entry in the `friends` file; NULL: none */
 	const struct exit_report *exit; /* its exit report, or NULL */
 	unsigned distance;              /* 0: this server; 1: a friend */
-	int64_t heard_age_s;            /* age of its latest beacon or message; -1 if none since startup */
+	int64_t last_seen_age_s;        /* age of its latest beacon or message; -1 if none since startup */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool both_behind_nat; /* see health_both_behind_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */
 	bool requests_friendship;
-	bool names_us;        /* its card lists us as a friend */
-	bool in_grace_period; /* no longer admitted; its name is still in our zone */
-	bool offers_exit;     /* an allowed friend that offers to send our outbound mail */
-	bool serves_us;       /* its card says that it relays for us */
-	bool is_served;       /* we relay for it, and it claims a domain */
+	bool lists_us_as_friend; /* its card lists us as a friend */
+	bool in_grace_period;    /* no longer admitted; its name is still in our zone */
+	bool offers_exit;        /* an allowed friend that offers to send our outbound mail */
+	bool serves_us;          /* its card says that it relays for us */
+	bool is_served;          /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
 	/* It is in DNS as our relay, but real mail arrives only through other relays. */

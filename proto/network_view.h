@@ -8,7 +8,7 @@
 #include "proto/wire/card.h"
 
 /* The source address of a friend's VPN packets. Behind NAT, this is the friend's router. */
-struct sighting {
+struct observed_source {
 	uint8_t friend[KEY_SIZE];
 	struct address address;
 };
@@ -16,5 +16,5 @@ struct sighting {
 /* Has no padding, and unused entries are zero, so memcmp() can detect a change. */
 struct network_view {
 	struct address local4, local6; /* public addresses of this machine itself; length 0: none */
-	struct sighting sightings[CARD_FRIENDS_MAX]; /* terminated by an empty address */
+	struct observed_source observed_sources[CARD_FRIENDS_MAX]; /* terminated by an empty address */
 };

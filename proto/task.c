@@ -488,7 +488,7 @@ static void observe(struct observation *seen, const struct context *ctx,
 {
 	seen->attempted_ms = running_job->started_ms;
 	if (result->error == JOB_OK) {
-		if (job_types[running_job->type].task.keeps_value)
+		if (job_types[running_job->type].task.stores_result)
 			set_value(seen, running_job->type, job_result_record(result));
 		seen->value_ms = running_job->started_ms;
 		seen->failures = 0;

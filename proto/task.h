@@ -43,7 +43,7 @@ static inline const char *subject_text(struct bytes subject)
 /* The job results for one subject. Times are monotonic; 0 means never. */
 struct observation {
 	struct bytes subject;        /* followed by a NUL */
-	const void *value;           /* latest successful result if `keeps_value` is set, else NULL */
+	const void *value;           /* latest successful result if `stores_result` is set, else NULL */
 	int64_t value_ms;            /* when the latest successful job began */
 	int64_t attempted_ms;        /* start time of the last finished job, successful or not */
 	unsigned failures;           /* how many jobs have failed since the latest success */

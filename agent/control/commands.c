@@ -161,7 +161,7 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	        [OUTBOUND_DISABLED] = "disabled",
 	        [OUTBOUND_UNKNOWN_KEY] = "unknown_key",
 	        [OUTBOUND_NULL_SENDER] = "null_sender",
-	        [OUTBOUND_FOREIGN_SENDER] = "foreign_sender",
+	        [OUTBOUND_UNAUTHORIZED_SENDER] = "foreign_sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit_reached",
 	        [OUTBOUND_BOUNCE_LIMIT] = "bounce_limit",
 	        [OUTBOUND_OVER_QUOTA] = "over_quota",

@@ -78,7 +78,7 @@ static json_t *member_object(const struct member_view *member)
 	if (member->offers_exit)
 		set(object, "exit_addresses", json_exit_addresses(member));
 	set_flag(object, "is_publisher", member->is_publisher);
-	set_flag(object, "names_us", member->names_us);
+	set_flag(object, "names_us", member->lists_us_as_friend);
 	set_flag(object, "serves_us", member->serves_us);
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
@@ -86,8 +86,8 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "brings_no_mail", member->delivers_no_mail);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
-	if (member->heard_age_s >= 0)
-		set_integer(object, "heard_age_s", member->heard_age_s);
+	if (member->last_seen_age_s >= 0)
+		set_integer(object, "heard_age_s", member->last_seen_age_s);
 	set_flag(object, "has_card", member->card != NULL);
 	if (member->card != NULL)
 		add_card_fields(object, member->card);
@@ -380,7 +380,7 @@ static json_t *relay_path_object(
 	set_flag(object, "in_dns", relay->is_in_dns);
 	set_integer(object, "name_servers", relay->name_servers);
 	set_text(object, "standing", relay_condition_names[relay->decision.condition]);
-	set_flag(object, "is_left_out", relay->decision.is_left_out);
+	set_flag(object, "is_left_out", relay->decision.is_excluded);
 	set_text(object, "state",
 	        evidence_state_name(is_outdated ? EVIDENCE_UNTESTED : relay->evidence.state));
 	if (relay->evidence.at_ms != 0)

@@ -90,7 +90,7 @@ json_t *json_delivered_backlog(const struct core *core)
 		const uint8_t *relay = status->counts[i].key;
 
 		if (!has_relay(&tally, relay))
-			tally_add(&tally, core, relay, backlog_count(status, relay, now_s));
+			tally_add(&tally, core, relay, backlog_delivered_count(status, relay, now_s));
 	}
 	object = tally_object(&tally);
 	if (tally.messages > 0)

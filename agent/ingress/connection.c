@@ -57,13 +57,13 @@ static void on_stream(void *owner, bool has_timed_out);
 
 /* --- Connections to the server --- */
 
-static int64_t paused_ms_of(const struct connection *connection)
+static int64_t total_paused_ms(const struct connection *connection)
 {
 	return connection->paused_ms + ingress_now_ms(connection->ingress) - connection->answered_ms;
 }
 
 /* Lists the connections that hold or await a mail server connection. The caller frees the list. */
-static struct upstream_usage *list_server_uses(struct ingress *ingress, unsigned *count)
+static struct upstream_usage *list_upstream_usage(struct ingress *ingress, unsigned *count)
 {
 	struct upstream_usage *uses = NULL;
 
@@ -73,7 +73,8 @@ static struct upstream_usage *list_server_uses(struct ingress *ingress, unsigned
 
 		if (is_waiting || (at->transaction != NULL && transaction_holds_server(at->transaction)))
 			*(struct upstream_usage *)array_add(&uses, count, sizeof *uses) =
-			        (struct upstream_usage){at, at->relay.key, is_waiting ? 0 : paused_ms_of(at)};
+			        (struct upstream_usage){
+			                at, at->relay.key, is_waiting ? 0 : total_paused_ms(at)};
 	}
 	return uses;
 }
@@ -81,7 +82,7 @@ static struct upstream_usage *list_server_uses(struct ingress *ingress, unsigned
 static void on_idle_timer(uv_timer_t *timer)
 {
 	unsigned count;
-	struct upstream_usage *uses = list_server_uses(timer->data, &count);
+	struct upstream_usage *uses = list_upstream_usage(timer->data, &count);
 	unsigned surplus = connection_usage_find_excess_idle(uses, count);
 
 	for (unsigned i = 0; i < surplus; i++)
@@ -91,13 +92,13 @@ static void on_idle_timer(uv_timer_t *timer)
 	free(uses);
 }
 
-void connections_update_occupant(struct ingress *ingress)
+void connections_update_top_relay(struct ingress *ingress)
 {
 	unsigned count;
-	struct upstream_usage *uses = list_server_uses(ingress, &count);
+	struct upstream_usage *uses = list_upstream_usage(ingress, &count);
 
 	ingress->is_status_dirty |= connection_usage_update_top_relay(
-	        &ingress->status.occupant, &ingress->occupied_ms, ingress_now_ms(ingress), uses, count);
+	        &ingress->status.occupant, &ingress->top_relay_seen_ms, ingress_now_ms(ingress), uses, count);
 	free(uses);
 }
 
@@ -253,7 +254,7 @@ static void add_recipient(struct connection *connection)
 static void handle_request(struct connection *connection)
 {
 	stream_set_timeout(connection->stream, 0);
-	connection->paused_ms = connection->transaction != NULL ? paused_ms_of(connection) : 0;
+	connection->paused_ms = connection->transaction != NULL ? total_paused_ms(connection) : 0;
 	if (reject_if_blocked(connection))
 		return;
 	switch (connection->session.request) {

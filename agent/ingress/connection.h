@@ -16,4 +16,4 @@
 void connection_accept(struct ingress *ingress, int fd, const struct address *source);
 
 /* Records in the status which relay, if any, is tying up the mail server. Call once a second. */
-void connections_update_occupant(struct ingress *ingress);
+void connections_update_top_relay(struct ingress *ingress);

@@ -65,7 +65,7 @@ struct ingress {
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
 	struct connection *connections;            /* linked, newest first */
 	uv_timer_t idle_timer;                     /* releases excess idle upstream connections */
-	int64_t occupied_ms;                       /* monotonic: when `status.occupant` was last seen */
+	int64_t top_relay_seen_ms;                 /* monotonic: when `status.occupant` was last seen */
 
 	struct upstream_addr upstream_addrs[UPSTREAM_FAMILIES]; /* used only for a local mail server */
 	/* Inodes of listening sockets known not to be port proxies (proxy_check.h). */

@@ -333,7 +333,7 @@ static void on_tick(uv_timer_t *timer)
 		malloc_trim(0);
 #endif
 	}
-	connections_update_occupant(ingress);
+	connections_update_top_relay(ingress);
 	records_maintain(ingress);
 	log_suppressed_events(ingress);
 	write_status(ingress);

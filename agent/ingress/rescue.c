@@ -65,7 +65,7 @@ static void report(const struct rescue_report *report)
 		_exit(EXIT_SUCCESS);
 }
 
-static int give_up(enum rescue_report_kind kind)
+static int report_failure(enum rescue_report_kind kind)
 {
 	report(&(struct rescue_report){.kind = kind, .error = errno});
 	return EXIT_FAILURE;
@@ -361,16 +361,16 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 		const struct passwd *user = find_user();
 
 		if (user == NULL)
-			return give_up(RESCUE_FAILED);
+			return report_failure(RESCUE_FAILED);
 		uid = user->pw_uid;
 		gid = user->pw_gid;
 	}
 	if ((port = load(&rescue, paths)) == 0)
-		return give_up(RESCUE_NO_KEY);
+		return report_failure(RESCUE_NO_KEY);
 	if (rescue.is_at_home && !rescue_lock_take(paths, gid))
-		return give_up(errno == EAGAIN ? RESCUE_RUNNING : RESCUE_FAILED);
+		return report_failure(errno == EAGAIN ? RESCUE_RUNNING : RESCUE_FAILED);
 	if (!open_listeners(&rescue, port) || !drop_privileges(uid, gid))
-		return give_up(RESCUE_FAILED);
+		return report_failure(RESCUE_FAILED);
 	if (rescue.is_at_home)
 		ingress_relays_read(paths, &rescue.roster); /* meshd writes it, so root must not read it */
 	return serve(&rescue);

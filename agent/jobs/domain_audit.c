@@ -197,7 +197,7 @@ static void audit_server(void *context, unsigned index)
 	server = dns_zone_server(&client, &audit->zone, index);
 	memcpy(found->name, server->name, sizeof found->name);
 	for (unsigned i = 0; i < server->address_count; i++)
-		found->is_local |= dns_address_is_own(client.settings, &server->addresses[i]);
+		found->is_local |= dns_address_is_ours(client.settings, &server->addresses[i]);
 
 	client.wants_dnssec = audit->found->security == DELEGATION_SIGNED;
 	mx = query_server(&client, server, audit->domain, LDNS_RR_TYPE_MX);

@@ -199,7 +199,7 @@ bool socket_table_has_privileged_local_client(uint16_t port)
 struct greeted_client {
 	uid_t user;
 	uint64_t bytes;
-	uint16_t own_port;
+	uint16_t local_port;
 	bool is_found;
 };
 
@@ -212,13 +212,13 @@ static void find_greeted_client(
 	if (socket->idiag_uid != wanted->user || info->tcpi_bytes_received != wanted->bytes ||
 	        info->tcpi_data_segs_out > 0)
 		return;
-	if (ntohs(socket->id.idiag_dport) != wanted->own_port || !sockaddr_is_local(&server))
+	if (ntohs(socket->id.idiag_dport) != wanted->local_port || !sockaddr_is_local(&server))
 		wanted->is_found = true;
 }
 
-bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_port)
+bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t local_port)
 {
-	struct greeted_client wanted = {user, bytes, own_port, false};
+	struct greeted_client wanted = {user, bytes, local_port, false};
 
 	visit_sockets(AF_INET, 1U << TCP_ESTABLISHED, 0, find_greeted_client, &wanted);
 	visit_sockets(AF_INET6, 1U << TCP_ESTABLISHED, 0, find_greeted_client, &wanted);

@@ -75,7 +75,7 @@ static void put_transfer(struct buffer *out, const ldns_pkt *query, const struct
 	put_message(out, message, true);
 }
 
-static bool asks_for_transfer(const ldns_rr *question)
+static bool is_transfer_query(const ldns_rr *question)
 {
 	return ldns_rr_get_type(question) == LDNS_RR_TYPE_AXFR ||
 	       ldns_rr_get_type(question) == LDNS_RR_TYPE_IXFR;
@@ -88,7 +88,7 @@ static const struct xfr_zone *find_zone(
 	const ldns_rr *question = question_of(query);
 
 	if (question == NULL || ldns_pkt_get_opcode(query) != LDNS_PACKET_QUERY ||
-	        (ldns_rr_get_type(question) != LDNS_RR_TYPE_SOA && !asks_for_transfer(question)))
+	        (ldns_rr_get_type(question) != LDNS_RR_TYPE_SOA && !is_transfer_query(question)))
 		return NULL;
 	for (unsigned i = 0; i < count; i++) {
 		if (zones[i]->soa != NULL &&
@@ -102,7 +102,7 @@ static void put_response(struct buffer *out, const ldns_pkt *query, const struct
 {
 	ldns_pkt *response;
 
-	if (zone != NULL && is_tcp && asks_for_transfer(question_of(query))) {
+	if (zone != NULL && is_tcp && is_transfer_query(question_of(query))) {
 		put_transfer(out, query, zone);
 		return;
 	}

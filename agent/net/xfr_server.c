@@ -18,10 +18,10 @@ enum {
 	QUERY_SIZE_MAX = 1232,
 	LENGTH_PREFIX_SIZE = 2,
 
-	/* While the secondary lags, its serial is polled at each of the first EAGER_TICKS timer ticks, and
-	 * then at every fifth. Once it is current, it is polled once a minute. */
+	/* While the secondary lags, its serial is polled at each of the first FAST_POLL_TICKS timer ticks,
+	 * and then at every fifth. Once it is current, it is polled once a minute. */
 	TICK_MS = 2000,
-	EAGER_TICKS = 5,
+	FAST_POLL_TICKS = 5,
 	MINUTE_TICKS = 60000 / TICK_MS,
 
 	SECONDARY_PORT = 53,
@@ -376,7 +376,7 @@ static bool is_poll_due(const struct served_zone *zone)
 {
 	if (zone->is_in_sync)
 		return zone->ticks % MINUTE_TICKS == 0;
-	return zone->ticks < EAGER_TICKS || zone->ticks % EAGER_TICKS == 0;
+	return zone->ticks < FAST_POLL_TICKS || zone->ticks % FAST_POLL_TICKS == 0;
 }
 
 static void on_tick(uv_timer_t *timer)

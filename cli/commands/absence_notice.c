@@ -46,7 +46,7 @@ static void print_notice(
 	        friend);
 }
 
-enum exit_status command_absence_notice(struct cli *cli)
+enum exit_status command_outage_notice(struct cli *cli)
 {
 	enum notice_kind kind = NOTICE_HOME_DOWN;
 	struct config config;

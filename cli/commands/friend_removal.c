@@ -99,7 +99,7 @@ struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SI
 	count_queued(&dependents, queue, key);
 	/* meshd's summary can be a minute old and includes canaries, so confirm it with a listing. */
 	if (dependents.queued_here + dependents.queued_there > 0 &&
-	        queue_client_ask(cli, NULL, &listings) == EXIT_OK) {
+	        queue_client_query(cli, NULL, &listings) == EXIT_OK) {
 		queue_summary_merge(queue, listings);
 		count_queued(&dependents, queue, key);
 	}

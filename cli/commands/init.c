@@ -154,11 +154,11 @@ static bool ask_for_invitation(struct answers *answers)
  */
 enum { NO_OPTION = 1, OPTION_YES = 'y' };
 enum { OPTION_VPN = 256, OPTION_ALLOW, OPTION_DENY, OPTION_FIRST_SETTING };
-enum { OWN_OPTIONS = 4 }; /* options other than --SETTING */
+enum { FIXED_OPTION_COUNT = 4 }; /* options other than --SETTING */
 
 struct option_table {
 	char names[SETTINGS_MAX][SETTING_NAME_SIZE];
-	struct option options[OWN_OPTIONS + SETTINGS_MAX + 1];
+	struct option options[FIXED_OPTION_COUNT + SETTINGS_MAX + 1];
 };
 
 static void build_option_table(struct option_table *table)
@@ -173,7 +173,7 @@ static void build_option_table(struct option_table *table)
 		snprintf(name, SETTING_NAME_SIZE, "%s", config_setting_name(i));
 		for (char *at = strchr(name, '_'); at != NULL; at = strchr(at, '_'))
 			*at = '-';
-		table->options[OWN_OPTIONS + i] =
+		table->options[FIXED_OPTION_COUNT + i] =
 		        (struct option){name, required_argument, NULL, OPTION_FIRST_SETTING + (int)i};
 	}
 }

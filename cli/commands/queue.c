@@ -195,7 +195,7 @@ static enum exit_status print_queues(const struct cli *cli, json_t *summary, con
 enum exit_status command_queue_list(struct cli *cli)
 {
 	json_t *queues = NULL, *summary;
-	enum exit_status status = queue_client_ask(cli, NULL, &queues);
+	enum exit_status status = queue_client_query(cli, NULL, &queues);
 
 	if (status == EXIT_OK)
 		status = query_fetch(cli, "queue", 0, NULL, &summary);

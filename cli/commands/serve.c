@@ -31,7 +31,7 @@ struct server {
 };
 
 /* Returns a new object that maps each command to meshd's result, or NULL with errno set if a call fails. */
-static json_t *ask_meshd(const struct cli *cli, const char *const *commands)
+static json_t *query_meshd(const struct cli *cli, const char *const *commands)
 {
 	json_t *answers = json_object();
 
@@ -70,7 +70,7 @@ static void select_language(const struct server *server, const char *accept_lang
 static bool write_page(void *context, FILE *body, const char *accept_language)
 {
 	const struct server *server = context;
-	json_t *answers = ask_meshd(server->cli, page_commands);
+	json_t *answers = query_meshd(server->cli, page_commands);
 	int error = errno;
 
 	select_language(server, accept_language);
@@ -90,7 +90,7 @@ static bool write_page(void *context, FILE *body, const char *accept_language)
 static bool write_metrics(void *context, FILE *body, const char *accept_language)
 {
 	const struct server *server = context;
-	json_t *answers = ask_meshd(server->cli, metrics_commands);
+	json_t *answers = query_meshd(server->cli, metrics_commands);
 
 	(void)accept_language;
 	metrics_write(body, server->cli->paths.net, answers);
@@ -102,7 +102,7 @@ static bool write_metrics(void *context, FILE *body, const char *accept_language
 static bool write_health(void *context, FILE *body, const char *accept_language)
 {
 	const struct server *server = context;
-	json_t *answers = ask_meshd(server->cli, health_commands);
+	json_t *answers = query_meshd(server->cli, health_commands);
 	enum plugin_status status = plugin_status_of(status_exit_status(json_object_get(answers, "status")));
 	static const char *const words[] = {
 	        [PLUGIN_OK] = "ok",
@@ -119,7 +119,7 @@ static bool write_health(void *context, FILE *body, const char *accept_language)
 
 enum exit_status command_metrics(struct cli *cli)
 {
-	json_t *answers = ask_meshd(cli, metrics_commands);
+	json_t *answers = query_meshd(cli, metrics_commands);
 
 	if (answers == NULL)
 		return client_fail();

@@ -115,7 +115,7 @@ static enum exit_status run_part_if_confirmed(const struct cli *cli, const char 
 	return status;
 }
 
-static enum exit_status use_script(const struct cli *cli, const char *script)
+static enum exit_status print_or_run_script(const struct cli *cli, const char *script)
 {
 	if (cli_option(cli, "--print") != NULL) {
 		if (cli->is_json)
@@ -161,7 +161,7 @@ enum exit_status command_setup(struct cli *cli)
 	MEMORY(fclose(out) == 0);
 	config_fini(&config);
 	if (status == EXIT_OK)
-		status = use_script(cli, script);
+		status = print_or_run_script(cli, script);
 	free(script);
 	return status;
 }

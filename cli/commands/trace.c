@@ -253,7 +253,7 @@ static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 static enum exit_status collect(const struct cli *cli, struct trace *trace)
 {
 	json_t *queues = NULL;
-	enum exit_status status = queue_client_ask(cli, trace->address, &queues);
+	enum exit_status status = queue_client_query(cli, trace->address, &queues);
 
 	for (size_t i = 0; i < json_array_size(queues); i++)
 		add_queue(trace, json_array_get(queues, i));

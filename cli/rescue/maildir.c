@@ -65,7 +65,7 @@ static bool is_empty(int directory)
 }
 
 /* Loads the index file, skipping any line truncated by a full disk. */
-static bool read_marks(struct maildir *maildir)
+static bool read_index(struct maildir *maildir)
 {
 	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
 	struct rescue_digest digest;
@@ -96,7 +96,7 @@ static bool prepare(struct maildir *maildir)
 	}
 	maildir->index = openat(
 	        maildir->directory, INDEX_FILE, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	return maildir->index >= 0 && read_marks(maildir);
+	return maildir->index >= 0 && read_index(maildir);
 }
 
 /* Reports `error` of mkdir(). After `sudo -i`, the owner cannot write to the working directory. */
@@ -228,7 +228,7 @@ static bool write_message(int fd, const struct rescue_copy *copy, time_t time_s)
 	return is_written && futimens(fd, times) == 0;
 }
 
-static bool append_marks(const struct maildir *maildir, const struct rescue_copy *copy)
+static bool append_to_index(const struct maildir *maildir, const struct rescue_copy *copy)
 {
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
@@ -258,7 +258,7 @@ bool maildir_store(struct maildir *maildir, const struct rescue_copy *copy, time
 		is_stored = false;
 	if (is_stored && renameat(maildir->directory, unfinished, maildir->directory, name) == 0) {
 		maildir->is_new = false;
-		return append_marks(maildir, copy);
+		return append_to_index(maildir, copy);
 	}
 	error = errno;
 	unlinkat(maildir->directory, unfinished, 0);

@@ -12,7 +12,7 @@ static const char *name_of(const struct progress *progress, const uint8_t relay[
 {
 	const struct friend *friend = friend_by_key(progress->settings, relay);
 
-	if (memcmp(relay, own_relay_key, KEY_SIZE) == 0)
+	if (memcmp(relay, local_relay_key, KEY_SIZE) == 0)
 		return progress->settings->name;
 	return friend != NULL ? friend->name : _("a former friend");
 }

@@ -191,8 +191,8 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	const struct member *self = members->self;
 	uint64_t generation = members->generation + inputs->mta->generation + ctx->settings_generation;
 	bool is_superseded = !member_has_card(self) || self->card.seq < inputs->peer_card_seq;
-	bool has_relay_returned =
-	        announce->absent_relays > 0 && relays_count_absent(members, ctx) < announce->absent_relays;
+	bool has_relay_returned = announce->long_offline_relays > 0 &&
+	                          relays_count_long_offline(members, ctx) < announce->long_offline_relays;
 	bool may_differ = has_relay_returned || announce->inputs_generation != generation ||
 	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
 	                  exclusions_changed(inputs, &self->card) ||
@@ -206,8 +206,8 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 		return;
 	announce->inputs_generation = generation;
 	announce->card_check_ms = ctx->now.mono_ms + CARD_CHECK_INTERVAL_MS;
-	announce->absent_relays = relays_count_absent(members, ctx);
-	relays_persist_absences(members, ctx);
+	announce->long_offline_relays = relays_count_long_offline(members, ctx);
+	relays_persist_downtimes(members, ctx);
 
 	draft_init(&draft, ctx, members, inputs);
 	if (!draft.card.relays)

@@ -14,9 +14,9 @@ static bool is_same(const struct address *a, const struct address *b)
 
 static struct address observed_address_of(const struct network_view *network, const uint8_t friend[KEY_SIZE])
 {
-	for (unsigned i = 0; i < CARD_FRIENDS_MAX && network->sightings[i].address.length > 0; i++) {
-		if (by_key(network->sightings[i].friend, friend) == 0)
-			return network->sightings[i].address;
+	for (unsigned i = 0; i < CARD_FRIENDS_MAX && network->observed_sources[i].address.length > 0; i++) {
+		if (by_key(network->observed_sources[i].friend, friend) == 0)
+			return network->observed_sources[i].address;
 	}
 	return (struct address){.length = 0};
 }
@@ -52,7 +52,7 @@ static unsigned count_witnesses(const struct context *ctx, const struct peers *p
 	for (unsigned i = 0; i < peers->count; i++) {
 		const struct peer *peer = peers->list[i];
 
-		if (!peer->is_up || !is_same(&peer->sees_us_at, address))
+		if (!peer->is_up || !is_same(&peer->observed_address, address))
 			continue;
 		if (ctx->settings->friend_count == 1 ||
 		        sorted_set_contains(publishers, KEY_SIZE, peer->key, KEY_SIZE))
@@ -75,7 +75,7 @@ static struct address consensus_address(
 	unsigned best_count = WITNESSES_MIN - 1;
 
 	for (unsigned i = 0; i < peers->count; i++) {
-		const struct address *address = &peers->list[i]->sees_us_at;
+		const struct address *address = &peers->list[i]->observed_address;
 		unsigned count;
 
 		if (address->length != ADDRESS_V4_BYTES || !settings_is_public(ctx->settings, address))

@@ -31,12 +31,12 @@ static void store_decisions(struct relay_list *list, struct context *ctx, struct
 		struct relay_decision before = relay_list_get(list, relays[i].key), now = decisions[i];
 
 		relays[i].decision = now;
-		if (!now.is_left_out)
+		if (!now.is_excluded)
 			memcpy(list->wanted[list->wanted_count++], relays[i].key, KEY16_SIZE);
 		list->generation +=
-		        now.is_left_out != before.is_left_out || now.condition != before.condition;
-		if (now.is_left_out != before.is_left_out)
-			context_event(ctx, &(struct event){.code = now.is_left_out ? EVENT_RELAY_UNLISTED
+		        now.is_excluded != before.is_excluded || now.condition != before.condition;
+		if (now.is_excluded != before.is_excluded)
+			context_event(ctx, &(struct event){.code = now.is_excluded ? EVENT_RELAY_UNLISTED
 			                                                           : EVENT_RELAY_LISTED,
 			                           .member = relays[i].key,
 			                           .cause = relay_condition_names[now.condition]});

@@ -54,7 +54,7 @@ void canary_monitor_adopt(struct canary_monitor *monitor, struct bytes listed)
 
 bool canary_monitor_awaits_first(const struct canary_monitor *monitor, const struct tested_relay *relay)
 {
-	return !monitor->lacks_mx && relay->score.arrived_ms == 0 && !relay->score.was_listed;
+	return !monitor->is_mx_known_missing && relay->score.arrived_ms == 0 && !relay->score.was_listed;
 }
 
 void canary_monitor_refresh(struct canary_monitor *monitor, const struct context *ctx, const uint8_t *key)
@@ -103,11 +103,12 @@ static void sync_relays(
 }
 
 /* Returns the MX status of local domain `index` if it points to us (so relays route it), otherwise NULL. */
-static const struct mx_status *own_mx(const struct context *ctx, const struct mx_monitor *mx, unsigned index)
+static const struct mx_status *mx_pointing_to_us(
+        const struct context *ctx, const struct mx_monitor *mx, unsigned index)
 {
 	const struct mx_status *status = mx_monitor_get(mx, ctx->settings->domains[index].text);
 
-	return status != NULL && mx_names_member(status, ctx->key) ? status : NULL;
+	return status != NULL && mx_points_to_member(status, ctx->key) ? status : NULL;
 }
 
 static void update_mx_state(
@@ -124,9 +125,9 @@ static void update_mx_state(
 		const struct mx_status *status = mx_monitor_get(mx, ctx->settings->domains[i].text);
 
 		is_known &= status != NULL && status->verdict != MX_VERDICT_UNKNOWN;
-		monitor->has_mx = own_mx(ctx, mx, i) != NULL;
+		monitor->has_mx = mx_pointing_to_us(ctx, mx, i) != NULL;
 	}
-	monitor->lacks_mx = is_known && !monitor->has_mx;
+	monitor->is_mx_known_missing = is_known && !monitor->has_mx;
 }
 
 /* --- Sending --- */
@@ -146,7 +147,7 @@ static void choose_domain(
 
 	for (unsigned i = 0; i < settings->domain_count; i++) {
 		unsigned index = (turn + i) % settings->domain_count;
-		const struct mx_status *status = own_mx(ctx, mx, index);
+		const struct mx_status *status = mx_pointing_to_us(ctx, mx, index);
 
 		if (status != NULL) {
 			snprintf(canary->domain, sizeof canary->domain, "%s", settings->domains[index].text);
@@ -173,7 +174,7 @@ bool canary_monitor_prepare(struct canary_monitor *monitor, struct context *ctx,
 	choose_domain(canary, ctx, inputs->mx, relay->round / 2);
 	/* The token must use the same relay key that the ingress will verify it with. */
 	canary_token_make(canary->token, ctx->settings->canary_secret,
-	        by_key(relay->key, ctx->key) == 0 ? own_relay_key : relay->key, ctx->now.wall_ms / 1000,
+	        by_key(relay->key, ctx->key) == 0 ? local_relay_key : relay->key, ctx->now.wall_ms / 1000,
 	        &ctx->rng);
 	keep_token(relay, canary->token);
 	relay->sent_ms = max_ms(ctx->now.mono_ms, 1);
@@ -422,7 +423,7 @@ void canary_monitor_run(
 		check_beacon(monitor, ctx, inputs->members, relay);
 		if (has_arrived(relay, &inputs->ingress->status))
 			record_arrival(monitor, ctx, relay);
-		if (monitor->lacks_mx)
+		if (monitor->is_mx_known_missing)
 			relay->score = (struct canary_score){.is_broken = false};
 		if (!monitor->can_test || !relay->is_serving) {
 			relay->attempt = (struct canary_attempt){.is_open = false};

@@ -63,11 +63,12 @@ struct canary_monitor {
 	struct tested_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
 	unsigned count;
 	uint64_t members_generation; /* member generation that `relays` was built from */
-	uint64_t domains_generation; /* settings and MX generation behind `has_mx` and `lacks_mx` */
-	bool has_mx;                 /* the MX of a local domain points to us */
-	bool lacks_mx;               /* all lookups finished and no MX points to us */
-	bool can_test;               /* `has_mx` is set and the ingress is accepting mail */
-	uint64_t generation;         /* changes when a relay breaks or recovers */
+	uint64_t
+	        domains_generation; /* settings and MX generation behind `has_mx` and `is_mx_known_missing` */
+	bool has_mx;                /* the MX of a local domain points to us */
+	bool is_mx_known_missing;   /* all lookups finished and no MX points to us */
+	bool can_test;              /* `has_mx` is set and the ingress is accepting mail */
+	uint64_t generation;        /* changes when a relay breaks or recovers */
 
 	/* Relays that our card listed before the restart, sorted. Cleared when the first canary arrives. */
 	uint8_t adopted[CARD_SELECTED_MAX][KEY16_SIZE];

@@ -55,7 +55,7 @@ static bool was_reported(const struct alert *alert)
 	return alert->is_raised || alert->has_local_copy;
 }
 
-static bool is_about(const struct alert *alert, const uint8_t member[KEY_SIZE])
+static bool is_about_member(const struct alert *alert, const uint8_t member[KEY_SIZE])
 {
 	return strstr(alert->subject, key16_text(member).text) != NULL;
 }
@@ -154,7 +154,7 @@ static bool is_loss(enum finding_code code)
  * about failing alerts would not arrive. An unreached relay is only advisory, but if no other member probes
  * it, this is the only sign that its port 25 is closed.
  */
-static bool deserves_alert(const struct finding *warning)
+static bool should_alert(const struct finding *warning)
 {
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
@@ -203,7 +203,7 @@ static bool is_relay_silent(
 		const struct friend *friend = &ctx->settings->friends[i];
 		const struct member *relay = members_find(inputs->members, friend->key);
 
-		if (relay != NULL && friend->is_allowed && is_about(alert, friend->key))
+		if (relay != NULL && friend->is_allowed && is_about_member(alert, friend->key))
 			return !health_has_current_report(ctx, inputs, relay);
 	}
 	return false;
@@ -245,7 +245,7 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 		const struct finding *cause = &warnings->list[i];
 
 		if (finding_code_explains(cause->code, code) &&
-		        (!cause->has_member || is_about(alert, cause->member)))
+		        (!cause->has_member || is_about_member(alert, cause->member)))
 			return true;
 	}
 	return false;
@@ -259,11 +259,11 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 	for (unsigned i = 0; i < checks->count; i++) {
 		if (checks->list[i].state == EVIDENCE_BROKEN)
 			note_failing(alerts, ctx, checks->list[i].domain);
-		else if (deserves_alert(&checks->list[i].diagnosis))
+		else if (should_alert(&checks->list[i].diagnosis))
 			note_finding(alerts, ctx, &checks->list[i].diagnosis);
 	}
 	for (unsigned i = 0; i < warnings->count; i++) {
-		if (deserves_alert(&warnings->list[i]))
+		if (should_alert(&warnings->list[i]))
 			note_finding(alerts, ctx, &warnings->list[i]);
 	}
 	for (unsigned i = 0; i < alerts->count; i++) {
@@ -276,7 +276,8 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 }
 
 /* Returns true if the fault behind `alert` has ended. */
-static bool is_over(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
+static bool is_resolved(
+        const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	const struct path_check *check = path_checks_get(checks, alert->subject);
 
@@ -287,7 +288,7 @@ static bool is_over(const struct alert *alert, const struct context *ctx, const 
 	        (!alert->is_raised || alert->failing_ms == 0))
 		return true;
 	if (alert->failing_ms == 0)
-		return ctx->now.mono_ms >= ctx->started_ms + ALERT_RELEARN_MS;
+		return ctx->now.mono_ms >= ctx->started_ms + ALERT_REDETECT_MS;
 	return ctx->now.mono_ms >= alert->failing_ms + ALERT_CLEAR_MS;
 }
 
@@ -322,7 +323,7 @@ static bool can_end_unfixed(const struct alert *alert)
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	if (!alert->is_failing)
-		return was_reported(alert) && !can_end_unfixed(alert) && is_over(alert, ctx, checks);
+		return was_reported(alert) && !can_end_unfixed(alert) && is_resolved(alert, ctx, checks);
 	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
@@ -389,7 +390,7 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 		task_want(ctx, JOB_ALERT, NO_SUBJECT);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
-		bool ends_silently = !alert->is_in_request && is_over(alert, ctx, checks) &&
+		bool ends_silently = !alert->is_in_request && is_resolved(alert, ctx, checks) &&
 		                     (!was_reported(alert) || can_end_unfixed(alert) ||
 		                             affects_other_member(alerts, alert));
 

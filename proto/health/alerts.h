@@ -11,7 +11,7 @@
  *
  * Each subject is persisted with the time it started failing, so a restart does not repeat, lose or delay an
  * alert. The checks need time to rediscover a problem after startup, so a restored alert is kept for at least
- * ALERT_RELEARN_MS, unless it is for a domain whose path check passes.
+ * ALERT_REDETECT_MS, unless it is for a domain whose path check passes.
  *
  * A successful alert marks the destination as verified, and a failed one clears that mark. An unverified
  * destination gets a test alert. New settings are therefore tested immediately, and the warning about failed
@@ -31,7 +31,7 @@
 enum {
 	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
 	ALERT_START_MS = 60 * 1000,     /* after startup, other services may still be coming up */
-	ALERT_RELEARN_MS = 600 * 1000,  /* after startup, the slowest warnings reappear within this time */
+	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that reappears after this long counts as new */
 };

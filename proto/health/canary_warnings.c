@@ -5,13 +5,13 @@
 #include "proto/membership/relay_selection.h"
 
 /* Continues the warning about a dead relay after our card has stopped selecting it. */
-static void check_absent_relays(struct warning_scan *scan)
+static void check_long_offline_relays(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
 		struct finding *finding;
 
-		if (friend == NULL || !relay_is_absent(scan->ctx, friend) ||
+		if (friend == NULL || !relay_is_long_offline(scan->ctx, friend) ||
 		        member_selects(scan->inputs->members->self, friend))
 			continue;
 		if (domain_auditor_lists(scan->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
@@ -56,5 +56,5 @@ void canary_warnings_add(struct warning_scan *scan)
 	}
 	/* If no relay is left or no friend is connected, each domain's diagnosis reports that. */
 	if (relay_count > 0 && health_connected_count(inputs) > 0 && scan->settings->domain_count > 0)
-		check_absent_relays(scan);
+		check_long_offline_relays(scan);
 }

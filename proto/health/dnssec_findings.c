@@ -105,7 +105,7 @@ static void check_server(
 
 	if (verdict == COPY_NO_DS)
 		add_server(scan, view, FINDING_DS_WRONG, server)->detail = "missing";
-	else if (copy_is_bogus(verdict) || (verdict == COPY_LACKS_KEY && is_key_exchange_overdue(view)))
+	else if (copy_is_bogus(verdict) || (verdict == COPY_MISSING_KEY && is_key_exchange_overdue(view)))
 		add_server(scan, view, FINDING_NS_FAULTY, server)->detail = copy_verdict_name(verdict);
 	else if (verdict != COPY_NO_ANSWER && copy_days_left(view->ctx, copy) < COPY_DAYS_LEFT_MIN)
 		add_expiring(scan, view, server, copy_days_left(view->ctx, copy));
@@ -141,7 +141,7 @@ static void check_publisher(struct warning_scan *scan, const struct guard_view *
 	         view->ctx->now.mono_ms >= view->ctx->started_ms + VALIDATION_GRACE_MS)
 		add(scan, view, FINDING_DS_NOT_VALIDATED, NULL)->reason =
 		        pool->checked_ms != 0 ? pool->reason : view->delegation->reason;
-	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_TURN_ON)
+	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_ENABLE_DNSSEC)
 		add(scan, view, FINDING_DNSSEC_READY, NULL);
 }
 
@@ -187,7 +187,7 @@ static void check_domain(struct warning_scan *scan, const struct context *ctx,
 	const struct dane_host *unprotected = dane_find_host(answer, false);
 	struct finding *finding;
 
-	if (unprotected == NULL || mx == NULL || !mx_names_member(mx, ctx->key) ||
+	if (unprotected == NULL || mx == NULL || !mx_points_to_member(mx, ctx->key) ||
 	        (dane_find_host(answer, true) == NULL && !has_settled_ds(ctx, inputs)))
 		return;
 	finding = warning_add(scan, FINDING_MX_WITHOUT_TLSA, NULL, NULL);

@@ -46,7 +46,7 @@ static bool is_our_name(const struct context *ctx, const char *host)
 	return key16_parse_label(host, key16) && memcmp(key16, ctx->key, KEY16_SIZE) == 0;
 }
 
-static bool names_us(const struct context *ctx, const struct audited_server *server)
+static bool mx_points_to_us(const struct context *ctx, const struct audited_server *server)
 {
 	for (unsigned i = 0; i < server->record_count; i++) {
 		if (is_our_name(ctx, server->records[i].host))
@@ -60,7 +60,7 @@ bool domain_uses_pool(
 {
 	const struct audited_server *server = first_server(audit_of(inputs, domain), true);
 
-	if (server == NULL || !names_us(ctx, server))
+	if (server == NULL || !mx_points_to_us(ctx, server))
 		return strcmp(pool, ctx->settings->pools[0].text) == 0;
 	for (unsigned i = 0; i < server->record_count; i++) {
 		const char *host = server->records[i].host;
@@ -111,7 +111,7 @@ bool domain_has_split_horizon(
 	for (unsigned i = 0; i < audit->server_count; i++) {
 		const struct audited_server *server = &audit->servers[i];
 
-		if (!server->has_answered || names_us(ctx, server))
+		if (!server->has_answered || mx_points_to_us(ctx, server))
 			continue;
 		if (!server->is_local)
 			return false;
@@ -184,8 +184,8 @@ static struct finding diagnose_agreement(const struct context *ctx, const struct
 {
 	const struct audited_server *reference = first_server(audit, true);
 
-	for (unsigned i = 0; i < audit->server_count && !names_us(ctx, reference); i++) {
-		if (names_us(ctx, &audit->servers[i]))
+	for (unsigned i = 0; i < audit->server_count && !mx_points_to_us(ctx, reference); i++) {
+		if (mx_points_to_us(ctx, &audit->servers[i]))
 			reference = &audit->servers[i];
 	}
 	for (unsigned i = 0; i < audit->server_count; i++) {
@@ -223,7 +223,7 @@ struct finding domain_diagnose_servers(
 		return finding_pending("inside_view", NULL);
 	finding = finding_worse(diagnose_signatures(&entry->audit), diagnose_agreement(ctx, &entry->audit));
 	/* Senders need one name server, but a relay needs two to learn a new MX (SPEC 8.4). */
-	if (mx != NULL && mx->last_lookup == MX_LOOKUP_NO_QUORUM && !mx_names_member(mx, ctx->key))
+	if (mx != NULL && mx->last_lookup == MX_LOOKUP_NO_QUORUM && !mx_points_to_member(mx, ctx->key))
 		finding = finding_worse(finding, domain_find_silent_server(inputs, domain));
 	return finding;
 }

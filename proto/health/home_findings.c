@@ -241,7 +241,7 @@ static struct finding diagnose_queue(const struct home_facts *facts)
  * Checks that the local relay delivers the domain's mail to the ingress. Deferrals by the mail server may
  * just be greylisting, so they are left to diagnose_streaks().
  */
-static struct finding diagnose_own_relay(const struct home_facts *facts)
+static struct finding diagnose_local_relay(const struct home_facts *facts)
 {
 	const struct health_inputs *inputs = facts->inputs;
 	const struct home_state *home = home_monitor_get(inputs->home_monitor, facts->ctx->key);
@@ -263,7 +263,8 @@ struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	static struct finding (*const parts[])(const struct home_facts *facts) = {diagnose_machine,
-	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks, diagnose_own_relay};
+	        diagnose_ingress, diagnose_recipients, diagnose_queue, diagnose_streaks,
+	        diagnose_local_relay};
 	const struct home_facts facts = {
 	        ctx, inputs, &inputs->ingress->status, domain, ctx->now.wall_ms / 1000};
 	struct finding diagnosis = plain_finding(FINDING_NONE);

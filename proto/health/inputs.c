@@ -197,7 +197,7 @@ bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *
 	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, domain);
 
 	return ctx->settings->pool_count == 0 ||
-	       (mx != NULL && mx->is_static && mx_names_member(mx, ctx->key));
+	       (mx != NULL && mx->is_static && mx_points_to_member(mx, ctx->key));
 }
 
 struct mx_record health_mx_record(const struct mx_status *status)

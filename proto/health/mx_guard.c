@@ -25,7 +25,7 @@ bool mx_guard_may_miss_dane(const struct context *ctx, const struct health_input
 	return dane != NULL && dane->status == DANE_UNKNOWN && !is_unsigned && !pool_is_signed(ctx, inputs);
 }
 
-struct finding mx_guard_before(
+struct finding mx_guard_before_change(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx)
 {
 	const struct dane_answer *dane = dane_monitor_get(inputs->dane, mx->domain);
@@ -75,7 +75,7 @@ static bool is_harmful_host(const char *host, const struct relay_health *relays,
 		const struct canary_failure *failure = relays[i].failure;
 
 		if (is_host_of(host, relays[i].relay->key) && relays[i].evidence.state == EVIDENCE_BROKEN &&
-		        relays[i].decision.is_left_out && failure != NULL)
+		        relays[i].decision.is_excluded && failure != NULL)
 			return failure->outcome == CANARY_REFUSED || failure->outcome == CANARY_ACCEPTED;
 	}
 	return false;
@@ -96,7 +96,7 @@ static struct finding classify_pool_host(const struct context *ctx, const struct
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
-struct finding mx_guard_after(const struct context *ctx, const struct members *members,
+struct finding mx_guard_after_change(const struct context *ctx, const struct members *members,
         const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count)
 {
 	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);

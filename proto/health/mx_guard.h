@@ -12,13 +12,13 @@
 #include "proto/health/relay_health.h"
 
 /* Returns why adding our name to the MX now could break delivery or DANE protection, or FINDING_NONE. */
-struct finding mx_guard_before(
+struct finding mx_guard_before_change(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);
 
 /*
  * Checks the other MX records of a domain that already points to us. Returns FINDING_NONE if they are fine.
  */
-struct finding mx_guard_after(const struct context *ctx, const struct members *members,
+struct finding mx_guard_after_change(const struct context *ctx, const struct members *members,
         const struct mx_status *mx, const struct relay_health *relays, unsigned relay_count);
 
 /*

@@ -46,7 +46,7 @@ static bool reports_wrong_names(const struct exit_report *report)
 }
 
 /* Returns true if mail that the exit accepts may not get any further. `report` may be NULL. */
-static bool is_doubtful(const struct exit_report *report)
+static bool may_fail_to_deliver(const struct exit_report *report)
 {
 	return report != NULL &&
 	       (report->port != EXIT_PORT_OPEN || report->stuck > 0 || reports_wrong_names(report));
@@ -78,7 +78,7 @@ struct exit_health outbound_exit(
 	health.problem = problem_of(target, health.probe);
 	if (health.problem != NULL)
 		health.state = EVIDENCE_BROKEN;
-	else if (health.probe != NULL && !is_doubtful(health.report))
+	else if (health.probe != NULL && !may_fail_to_deliver(health.report))
 		health.state = EVIDENCE_VERIFIED;
 	return health;
 }

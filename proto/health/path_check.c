@@ -48,9 +48,9 @@ static bool has_mx_answer(const struct mx_status *mx)
 	return mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN;
 }
 
-static bool mx_names_us(const struct path *path)
+static bool mx_points_to_us(const struct path *path)
 {
-	return has_mx_answer(path->mx) && mx_names_member(path->mx, path->ctx->key);
+	return has_mx_answer(path->mx) && mx_points_to_member(path->mx, path->ctx->key);
 }
 
 /* --- STAGE_MTA --- */
@@ -96,7 +96,7 @@ static struct finding diagnose_offers(const struct path *path)
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct member *member = members_find(path->inputs->members, settings->friends[i].key);
 
-		if (member != NULL && relay_is_absent(path->ctx, member))
+		if (member != NULL && relay_is_long_offline(path->ctx, member))
 			return not_connected(path->inputs->peers, member->key);
 		if (!settings->friends[i].is_allowed && member != NULL && relay_is_offered(path->ctx, member))
 			return finding_make(FINDING_RELAY_NOT_ALLOWED, member->key, NULL);
@@ -132,7 +132,7 @@ static bool is_own_sole_relay(const struct path *path)
 
 		if (friend == NULL || !member_has_card(friend))
 			continue;
-		if (relay_is_absent(path->ctx, friend) && health_connected_count(path->inputs) > 0)
+		if (relay_is_long_offline(path->ctx, friend) && health_connected_count(path->inputs) > 0)
 			continue; /* a dead relay remains a warning after we deselect it */
 		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
 			return false;
@@ -325,7 +325,7 @@ static bool advises_adding_mx(enum finding_code code)
  */
 static struct finding advise_adding_mx(const struct path *path, struct finding advice)
 {
-	struct finding obstacle = mx_guard_before(path->ctx, path->inputs, path->mx);
+	struct finding obstacle = mx_guard_before_change(path->ctx, path->inputs, path->mx);
 	struct finding finding = obstacle.code != FINDING_NONE
 	                                 ? obstacle
 	                                 : domain_adjust_mx_advice(path->inputs, path->domain, advice);
@@ -337,14 +337,14 @@ static struct finding advise_adding_mx(const struct path *path, struct finding a
 }
 
 /* Checks the records of an MX that points to us. */
-static struct finding diagnose_own_mx(const struct path *path)
+static struct finding diagnose_mx_pointing_to_us(const struct path *path)
 {
 	const struct health_inputs *inputs = path->inputs;
 	struct finding finding =
 	        static_mx_diagnose(path->ctx, inputs, path->mx, path->serving, path->serving_count);
 
-	finding = finding_worse(finding,
-	        mx_guard_after(path->ctx, inputs->members, path->mx, path->serving, path->serving_count));
+	finding = finding_worse(finding, mx_guard_after_change(path->ctx, inputs->members, path->mx,
+	                                         path->serving, path->serving_count));
 	return finding_worse(finding, domain_diagnose_hosts(inputs, path->domain, path->mx->preference));
 }
 
@@ -357,8 +357,8 @@ static struct finding diagnose_mx(const struct path *path)
 		return finding_pending("mx", path->mx != NULL ? path->mx->reason : NULL);
 	if (path->mx->verdict == MX_VERDICT_ABSENT)
 		return advise_adding_mx(path, plain_finding(FINDING_MX_ABSENT));
-	if (mx_names_member(path->mx, path->ctx->key))
-		return diagnose_own_mx(path);
+	if (mx_points_to_member(path->mx, path->ctx->key))
+		return diagnose_mx_pointing_to_us(path);
 	finding = domain_find_alias(path->inputs, path->domain);
 	if (finding.code != FINDING_NONE)
 		return finding;
@@ -432,7 +432,7 @@ static struct finding diagnose_relay_access(const struct path *path, const struc
 			return finding_make(FINDING_RELAY_UNREACHABLE, relay->key, &probe->reason);
 	}
 	/* No relay accepts a domain before its MX is set. */
-	if (status == ACCEPT_OK || !mx_names_us(path))
+	if (status == ACCEPT_OK || !mx_points_to_us(path))
 		return plain_finding(FINDING_NONE);
 	if (status == ACCEPT_OVER_QUOTA) {
 		finding = finding_make(FINDING_QUOTA_USED_UP, relay->key, NULL);
@@ -483,14 +483,14 @@ static struct finding diagnose_candidates(const struct path *path)
 		if (member_is_self(health->relay) || !static_mx_is_eligible(health))
 			continue;
 		if (static_mx_should_list(path->ctx, path->inputs, health))
-			return relay_health_unsent();
+			return relay_health_awaiting_mx();
 		diagnosis = finding_make(probe->reach == REACH_WRONG_HOST ? FINDING_RELAY_WRONG_HOST
 		                                                          : FINDING_RELAY_UNREACHABLE,
 		        health->relay->key, &probe->reason);
 	}
 	for (unsigned i = 0; i < path->serving_count && diagnosis.code == FINDING_CANARY_PENDING; i++) {
 		if (static_mx_should_list(path->ctx, path->inputs, &path->serving[i]))
-			return relay_health_unsent();
+			return relay_health_awaiting_mx();
 	}
 	return diagnosis;
 }
@@ -505,7 +505,7 @@ static struct finding diagnose_reachability(const struct path *path)
 	struct finding entrances = diagnose_all_relay_access(path);
 	bool are_answers_right = path->uses_no_pool || path->answers->code == FINDING_NONE;
 
-	if (path->uses_no_pool && !mx_names_us(path))
+	if (path->uses_no_pool && !mx_points_to_us(path))
 		return diagnose_candidates(path);
 	if (canaries.code == FINDING_RELAY_FAILS && canaries.detail == canary_outcome_names[CANARY_REFUSED])
 		return canaries;
@@ -523,7 +523,7 @@ static struct finding diagnose_reachability(const struct path *path)
  */
 static struct finding diagnose_arrival(const struct path *path)
 {
-	for (unsigned i = 0; i < path->serving_count && mx_names_us(path); i++) {
+	for (unsigned i = 0; i < path->serving_count && mx_points_to_us(path); i++) {
 		const struct member *relay = path->serving[i].relay;
 		bool is_online = member_is_self(relay) || health_is_online(path->ctx, path->inputs, relay);
 
@@ -544,7 +544,7 @@ static int64_t mta_tested_ms(const struct path *path)
 }
 
 /* Returns the time of the last message from any friend that relays for us. */
-static int64_t relays_heard_ms(const struct path *path)
+static int64_t relays_last_seen_ms(const struct path *path)
 {
 	int64_t last_seen_ms = 0;
 
@@ -586,25 +586,25 @@ static const struct {
 	int64_t (*tested_ms)(const struct path *path);
 } stage_checks[STAGES] = {
         [STAGE_MTA] = {diagnose_mta, mta_tested_ms},
-        [STAGE_RELAYS] = {diagnose_relays, relays_heard_ms},
+        [STAGE_RELAYS] = {diagnose_relays, relays_last_seen_ms},
         [STAGE_DNS] = {diagnose_dns, dns_tested_ms},
         [STAGE_MX] = {diagnose_mx, dns_tested_ms},
         [STAGE_REACHABILITY] = {diagnose_reachability, relays_tested_ms},
-        [STAGE_HOME] = {diagnose_arrival, relays_heard_ms},
+        [STAGE_HOME] = {diagnose_arrival, relays_last_seen_ms},
 };
 
 /*
  * Rates a diagnosis as a reason to postpone an MX change: 2 if its stage is broken, 1 if a test is pending,
  * otherwise 0.
  */
-static unsigned obstacle_weight(const struct finding *finding)
+static unsigned mx_blocker_rank(const struct finding *finding)
 {
 	enum finding_code code = finding->code;
 
 	if (code == FINDING_NONE || advises_adding_mx(code) ||
 	        finding_type(code)->severity == SEVERITY_ADVICE)
 		return 0;
-	if (relay_health_is_unsent(finding))
+	if (relay_health_is_awaiting_mx(finding))
 		return 0; /* canaries cannot run until the MX is set */
 	return finding_state(code) == EVIDENCE_BROKEN ? 2 : 1;
 }
@@ -638,7 +638,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 			broken = finding;
 		if (state == EVIDENCE_UNTESTED && untested.code == FINDING_NONE)
 			untested = finding;
-		if (obstacle_weight(&finding) > obstacle_weight(&obstacle))
+		if (mx_blocker_rank(&finding) > mx_blocker_rank(&obstacle))
 			obstacle = finding;
 	}
 	diagnosis = broken.code != FINDING_NONE ? broken : untested;
@@ -711,7 +711,7 @@ static bool is_pool_ready(const struct path *path)
 	       strcmp(delegation->list[0].pool, path->ctx->settings->pools[0].text) == 0 &&
 	       path->answers->code == FINDING_NONE &&
 	       dnssec_diagnose(path->ctx, path->inputs).code == FINDING_NONE &&
-	       mx_guard_before(path->ctx, path->inputs, path->mx).code == FINDING_NONE;
+	       mx_guard_before_change(path->ctx, path->inputs, path->mx).code == FINDING_NONE;
 }
 
 /* Points `path` at a local domain. A relay counts as in DNS only if that domain's MX resolves to it. */
@@ -780,7 +780,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		struct path_check *check = &checks->list[i];
 
 		select_domain(&path, check->domain);
-		check->is_static = mx_names_us(&path) && path.mx->is_static;
+		check->is_static = mx_points_to_us(&path) && path.mx->is_static;
 		check->is_pool_ready = check->is_static && is_pool_ready(&path);
 		if (update_diagnosis(check, ctx, diagnose(&path, check->stages)))
 			checks->generation++;

@@ -185,7 +185,7 @@ void pool_warnings_add(struct warning_scan *scan)
 		add_single_name_server(scan, &delegation->list[0]);
 	for (unsigned i = 0; i < delegation->count; i++)
 		check_name_server(scan, &delegation->list[i]);
-	sole_link = trust_graph_sole_link(scan->inputs->members, delegation_publishers(delegation));
+	sole_link = trust_graph_only_link(scan->inputs->members, delegation_publishers(delegation));
 	if (sole_link != NULL)
 		warning_add(scan, FINDING_SINGLE_PATH_TO_PUBLISHERS, sole_link->key, NULL);
 }

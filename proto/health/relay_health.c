@@ -83,12 +83,12 @@ struct finding relay_health_finding(
 
 static const char unsent[] = "unsent";
 
-struct finding relay_health_unsent(void)
+struct finding relay_health_awaiting_mx(void)
 {
 	return finding_with_detail(finding_make(FINDING_CANARY_PENDING, NULL, NULL), unsent);
 }
 
-bool relay_health_is_unsent(const struct finding *finding)
+bool relay_health_is_awaiting_mx(const struct finding *finding)
 {
 	return finding->detail == unsent;
 }
@@ -148,7 +148,7 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	if (worst == NULL)
 		return finding_make(is_any_in_dns ? FINDING_NONE : FINDING_CANARY_PENDING, NULL, NULL);
 	if (concern_of(worst) == CONCERN_UNTESTABLE)
-		return relay_health_unsent();
+		return relay_health_awaiting_mx();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
 	/* If all relays fail, the fault is more likely ours. */
 	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_verified &&

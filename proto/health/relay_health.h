@@ -42,12 +42,12 @@ struct finding relay_health_finding(
 /*
  * Create and recognize the FINDING_CANARY_PENDING that means no canary can be sent until an MX points to us.
  */
-struct finding relay_health_unsent(void);
-bool relay_health_is_unsent(const struct finding *finding);
+struct finding relay_health_awaiting_mx(void);
+bool relay_health_is_awaiting_mx(const struct finding *finding);
 
 /*
  * Returns FINDING_NONE if every relay in DNS is verified and was reached by a probe or by real mail.
  * Otherwise returns the most severe of FINDING_RELAY_FAILS, FINDING_CANARY_PENDING, FINDING_RELAY_UNREACHED
- * and relay_health_unsent().
+ * and relay_health_awaiting_mx().
  */
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count);

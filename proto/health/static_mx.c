@@ -24,7 +24,7 @@ bool static_mx_should_list(
 	                   relay->decision.condition == RELAY_CONDITION_MTA_DOWN &&
 	                   !reason_is_set(&inputs->mta->reason);
 
-	return static_mx_is_eligible(relay) && (!relay->decision.is_left_out || is_starting) &&
+	return static_mx_is_eligible(relay) && (!relay->decision.is_excluded || is_starting) &&
 	       !health_has_lost_address(ctx, inputs, relay->relay);
 }
 

@@ -291,7 +291,7 @@ static struct finding *add_deferral(
 }
 
 /* Warns about the first domain whose messages wait at the local relay, because our server defers them. */
-static void check_own_relay_queue(struct warning_scan *scan)
+static void check_local_relay_queue(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
 
@@ -364,9 +364,9 @@ static void check_own_quota(struct warning_scan *scan, const struct member *rela
 	}
 }
 
-static void check_own_mail(struct warning_scan *scan)
+static void check_our_queued_mail(struct warning_scan *scan)
 {
-	check_own_relay_queue(scan);
+	check_local_relay_queue(scan);
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
 		const struct member *friend = scan_friend_at(scan, i);
 		bool is_selected;
@@ -593,7 +593,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	friend_removal_warnings_add(&scan);
 	canary_warnings_add(&scan);
 	exit_warnings_add(&scan);
-	check_own_mail(&scan);
+	check_our_queued_mail(&scan);
 	check_homes(&scan);
 	expiry_warnings_add(&scan);
 	check_queue_loss(&scan);

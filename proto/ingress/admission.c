@@ -29,7 +29,7 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 const struct admitted_relay *admission_find_local(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source)
 {
-	static const struct admitted_relay local_relay = {.key = {0}}; /* own_relay_key */
+	static const struct admitted_relay local_relay = {.key = {0}}; /* local_relay_key */
 
 	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &local_relay : NULL;
 }
@@ -49,7 +49,7 @@ bool admission_domain_has_moved(
 	const struct moved_domain *moved =
 	        sorted_find(roster->moved, roster->moved_count, sizeof *moved, domain, by_name_at);
 
-	if (moved == NULL || memcmp(key, own_relay_key, KEY_SIZE) == 0)
+	if (moved == NULL || memcmp(key, local_relay_key, KEY_SIZE) == 0)
 		return false;
 	for (unsigned i = 0; i < moved->exempt_count; i++) {
 		if (memcmp(moved->exempt[i], key, KEY_SIZE) == 0)
@@ -135,7 +135,7 @@ struct client admission_choose_client(const struct settings *settings, struct lo
 	const struct origin *origin = &envelope->origin;
 	const struct address *address = &origin->address;
 	const struct client dummy = client_of(&dummy_address, origin->helo, false);
-	bool is_local_relay = memcmp(relay->key, own_relay_key, KEY_SIZE) == 0;
+	bool is_local_relay = memcmp(relay->key, local_relay_key, KEY_SIZE) == 0;
 	bool is_remote = is_local_relay ? !address_is_loopback(address) : is_internet_host(settings, address);
 
 	if (is_remote && address->length == ADDRESS_V6_BYTES && !server_has_ipv6)

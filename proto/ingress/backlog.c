@@ -19,7 +19,8 @@ void backlog_record(struct ingress_status *status, struct relay_count *count, in
 	status->kept_last_s = now_s;
 }
 
-uint64_t backlog_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s)
+uint64_t backlog_delivered_count(
+        const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s)
 {
 	uint64_t messages = 0;
 

@@ -22,4 +22,5 @@ enum {
 void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s);
 
 /* Returns how many messages `relay` delivered in the latest burst, or 0 if the burst is too old. */
-uint64_t backlog_count(const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s);
+uint64_t backlog_delivered_count(
+        const struct ingress_status *status, const uint8_t relay[KEY_SIZE], int64_t now_s);

@@ -41,18 +41,18 @@ static void store_report(
 	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
 	monitor->status.canaries =
 	        array_copy(report->canaries, report->canary_count, sizeof *report->canaries);
-	if (memcmp(report->occupant.relay, own_relay_key, KEY_SIZE) == 0)
+	if (memcmp(report->occupant.relay, local_relay_key, KEY_SIZE) == 0)
 		memcpy(monitor->status.occupant.relay, ctx->key, KEY_SIZE);
 	for (unsigned i = 0; i < report->count_count; i++) {
-		if (memcmp(report->counts[i].key, own_relay_key, KEY_SIZE) == 0)
+		if (memcmp(report->counts[i].key, local_relay_key, KEY_SIZE) == 0)
 			memcpy(monitor->status.counts[i].key, ctx->key, KEY_SIZE);
 	}
 	for (unsigned i = 0; i < report->canary_count; i++) {
-		if (memcmp(report->canaries[i].relay, own_relay_key, KEY_SIZE) == 0)
+		if (memcmp(report->canaries[i].relay, local_relay_key, KEY_SIZE) == 0)
 			memcpy(monitor->status.canaries[i].relay, ctx->key, KEY_SIZE);
 	}
 	for (unsigned i = 0; i < report->public_clients.count; i++) {
-		if (memcmp(report->public_clients.entries[i].relay, own_relay_key, KEY_SIZE) == 0)
+		if (memcmp(report->public_clients.entries[i].relay, local_relay_key, KEY_SIZE) == 0)
 			memcpy(monitor->status.public_clients.entries[i].relay, ctx->key, KEY_SIZE);
 	}
 }

@@ -2,7 +2,7 @@
 #include "proto/ingress/public_clients.h"
 
 /* Returns the index of the entry that `client` replaces, or `clients->count` if there is room. */
-static unsigned find_replaced(const struct public_clients *clients, const struct public_client *client)
+static unsigned find_slot(const struct public_clients *clients, const struct public_client *client)
 {
 	unsigned oldest_of_relay = 0, count_of_relay = 0;
 
@@ -33,7 +33,7 @@ void public_clients_record(struct public_clients *clients, const struct settings
 	        !settings_is_public(settings, &origin->address))
 		return;
 	memcpy(client.relay, relay->key, KEY_SIZE);
-	replaced = find_replaced(clients, &client);
+	replaced = find_slot(clients, &client);
 	if (replaced < clients->count) {
 		clients->count--;
 		memmove(&clients->entries[replaced], &clients->entries[replaced + 1],

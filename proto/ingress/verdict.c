@@ -146,7 +146,7 @@ enum postmaster verdict_on_postmaster(
 	return POSTMASTER_UNKNOWN;
 }
 
-bool verdict_lacks_domain(const struct exchange_result *probe, bool is_external)
+bool verdict_is_unknown_domain(const struct exchange_result *probe, bool is_external)
 {
 	if (probe->step != STEP_RCPT)
 		return false;

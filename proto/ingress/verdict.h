@@ -106,7 +106,7 @@ enum postmaster verdict_on_postmaster(
  * Returns true if a postmaster probe shows that the domain or its postmaster is not configured on the server.
  * `is_external` means that the probe came from an untrusted address, which may be rejected for other reasons.
  */
-bool verdict_lacks_domain(const struct exchange_result *probe, bool is_external);
+bool verdict_is_unknown_domain(const struct exchange_result *probe, bool is_external);
 
 /* Returns the verdict for the server's reply to a recipient or message, and tracks deferrals. */
 struct verdict verdict_after_reply(

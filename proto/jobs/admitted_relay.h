@@ -8,7 +8,7 @@
 #include "proto/wire/record.h"
 
 /* Placeholder key for the local relay, used because the ingress cannot read this member's key. */
-static const uint8_t own_relay_key[KEY_SIZE] = {0};
+static const uint8_t local_relay_key[KEY_SIZE] = {0};
 
 /* A friend that is one of our relays, or was one so recently that it may still have our mail queued. */
 struct admitted_relay {

@@ -65,7 +65,7 @@ struct checked_domain {
  * Messages received from one relay on one day, whether delivered or quarantined. A transaction counts once.
  */
 struct relay_count {
-	uint8_t key[KEY_SIZE]; /* own_relay_key for the local relay */
+	uint8_t key[KEY_SIZE]; /* local_relay_key for the local relay */
 	int64_t day;           /* days since 1970 */
 	uint64_t messages;
 	uint64_t kept;         /* recipients in the most recently delivered backlog */
@@ -113,7 +113,7 @@ struct proxy_refusals {
 /* The most recent external clients that sent mail through each relay (public_clients.h). */
 struct public_clients {
 	struct public_client {
-		uint8_t relay[KEY_SIZE];      /* own_relay_key for the local relay */
+		uint8_t relay[KEY_SIZE];      /* local_relay_key for the local relay */
 		struct address relay_address; /* the relay's public IPv4 address at the time, if known */
 		struct address address;
 		int64_t time_s;        /* Unix time of the client's latest message */
@@ -123,7 +123,7 @@ struct public_clients {
 
 /* The relay holding the most connections to a busy server (proto/upstream/connection_usage.h). */
 struct occupant {
-	uint8_t relay[KEY_SIZE]; /* own_relay_key for the local relay */
+	uint8_t relay[KEY_SIZE]; /* local_relay_key for the local relay */
 	unsigned connections;    /* open or pending; 0 if there is no such relay */
 };
 

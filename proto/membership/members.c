@@ -119,8 +119,8 @@ void members_prune(struct members *members, struct context *ctx)
 		}
 		if (member_has_card(member))
 			member_persist_card(ctx, member, bytes_of(NULL, 0));
-		if (member->stored_absence_h != 0)
-			member_persist_absence(ctx, member, bytes_of(NULL, 0));
+		if (member->stored_downtime_h != 0)
+			member_persist_downtime(ctx, member, bytes_of(NULL, 0));
 		members->card_bytes -= member->card_raw.length;
 		member_destroy(member);
 	}
@@ -135,11 +135,11 @@ void member_persist_card(struct context *ctx, const struct member *member, struc
 	context_persist(ctx, name, card);
 }
 
-void member_persist_absence(struct context *ctx, const struct member *member, struct bytes record)
+void member_persist_downtime(struct context *ctx, const struct member *member, struct bytes record)
 {
-	char name[sizeof PERSIST_RELAY_ABSENCE + KEY_TEXT_LENGTH];
+	char name[sizeof PERSIST_RELAY_DOWNTIME + KEY_TEXT_LENGTH];
 
-	snprintf(name, sizeof name, PERSIST_RELAY_ABSENCE "%s", key_text(member->key).text);
+	snprintf(name, sizeof name, PERSIST_RELAY_DOWNTIME "%s", key_text(member->key).text);
 	context_persist(ctx, name, record);
 }
 

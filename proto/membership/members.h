@@ -24,7 +24,7 @@ enum {
 	ALIVE_MS = 5 * 60 * 1000,  /* a member counts as alive this long after it was last seen (SPEC 7.4) */
 };
 
-#define PERSIST_RELAY_ABSENCE "relay-absence "
+#define PERSIST_RELAY_DOWNTIME "relay-absence "
 
 enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
@@ -82,8 +82,8 @@ struct member {
 	int64_t last_seen_ms; /* monotonic time of its latest beacon or message; 0: none */
 
 	/* Set by relay_selection.c */
-	int64_t earlier_absence_ms; /* how long it had been silent when meshd last stopped */
-	unsigned stored_absence_h;  /* the value in the state DB; 0: no record */
+	int64_t earlier_downtime_ms; /* how long it had been silent when meshd last stopped */
+	unsigned stored_downtime_h;  /* the value in the state DB; 0: no record */
 };
 
 struct members {
@@ -132,7 +132,7 @@ void members_prune(struct members *members, struct context *ctx);
 void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
 
 /* Persists how long `member` has been offline (relay_selection.h). An empty `record` deletes it. */
-void member_persist_absence(struct context *ctx, const struct member *member, struct bytes record);
+void member_persist_downtime(struct context *ctx, const struct member *member, struct bytes record);
 
 /* Returns a view of the document's bytes, valid until the document is replaced. */
 static inline struct bytes raw_document_bytes(const struct raw_document *document)

@@ -42,12 +42,12 @@ void relays_decide(const struct relay_evidence *evidence, unsigned count, struct
 		enum relay_condition condition = decisions[i].condition;
 
 		if (condition == RELAY_CONDITION_NOT_SERVING)
-			decisions[i].is_left_out = true;
+			decisions[i].is_excluded = true;
 		else if (condition == RELAY_CONDITION_GOOD)
-			decisions[i].is_left_out = false;
+			decisions[i].is_excluded = false;
 		else if (condition == RELAY_CONDITION_UNTESTED)
-			decisions[i].is_left_out = can_exclude_failing(serving, failing);
+			decisions[i].is_excluded = can_exclude_failing(serving, failing);
 		else
-			decisions[i].is_left_out = can_exclude_failing(serving, failing - untested);
+			decisions[i].is_excluded = can_exclude_failing(serving, failing - untested);
 	}
 }

@@ -46,7 +46,7 @@ struct relay_evidence {
 
 struct relay_decision {
 	enum relay_condition condition;
-	bool is_left_out;
+	bool is_excluded;
 };
 
 /* Fills `decisions` from `evidence`. Both have `count` entries: one for each relay that our card selects. */

@@ -9,20 +9,20 @@
 #include "proto/wire/schema.h"
 
 #define SAMPLE_PERIOD_MS (INT64_C(7) * 24 * 3600 * 1000)
-#define ABSENCE_UNIT_MS (INT64_C(3600) * 1000)
+#define DOWNTIME_UNIT_MS (INT64_C(3600) * 1000)
 
-enum { ABSENCE_MAX_H = 48 };
+enum { DOWNTIME_MAX_H = 48 };
 
-struct stored_absence {
+struct stored_downtime {
 	uint8_t key[KEY_SIZE];
 	unsigned hours;
 };
 
-static const struct field absence_fields[] = {
-        FIELD(FIELD_COPY, struct stored_absence, key, 0),
-        FIELD(FIELD_UINT, struct stored_absence, hours, ABSENCE_MAX_H),
+static const struct field downtime_fields[] = {
+        FIELD(FIELD_COPY, struct stored_downtime, key, 0),
+        FIELD(FIELD_UINT, struct stored_downtime, hours, DOWNTIME_MAX_H),
 };
-static const struct schema absence_schema = {SCHEMA(struct stored_absence, absence_fields)};
+static const struct schema downtime_schema = {SCHEMA(struct stored_downtime, downtime_fields)};
 
 struct eligible_relay {
 	uint8_t rank[HASH_SIZE]; /* pseudo-random, changes weekly; the lowest ranks are selected */
@@ -55,69 +55,69 @@ static bool is_allowed_offer(const struct context *ctx, const struct member *mem
 	return friend != NULL && friend->is_allowed && relay_is_offered(ctx, member);
 }
 
-/* Returns how many full hours `member` has been silent while meshd was running, up to ABSENCE_MAX_H. */
-static unsigned absence_h(const struct context *ctx, const struct member *member)
+/* Returns how many full hours `member` has been silent while meshd was running, up to DOWNTIME_MAX_H. */
+static unsigned downtime_h(const struct context *ctx, const struct member *member)
 {
 	int64_t since_ms = member->last_seen_ms > ctx->started_ms
 	                           ? member->last_seen_ms
-	                           : ctx->started_ms - member->earlier_absence_ms;
+	                           : ctx->started_ms - member->earlier_downtime_ms;
 
-	return (unsigned)min_ms((ctx->now.mono_ms - since_ms) / ABSENCE_UNIT_MS, ABSENCE_MAX_H);
+	return (unsigned)min_ms((ctx->now.mono_ms - since_ms) / DOWNTIME_UNIT_MS, DOWNTIME_MAX_H);
 }
 
-bool relay_is_absent(const struct context *ctx, const struct member *member)
+bool relay_is_long_offline(const struct context *ctx, const struct member *member)
 {
-	return absence_h(ctx, member) == ABSENCE_MAX_H && is_allowed_offer(ctx, member);
+	return downtime_h(ctx, member) == DOWNTIME_MAX_H && is_allowed_offer(ctx, member);
 }
 
-unsigned relays_count_absent(const struct members *members, const struct context *ctx)
+unsigned relays_count_long_offline(const struct members *members, const struct context *ctx)
 {
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
 		const struct member *friend = members_find(members, ctx->settings->friends[i].key);
 
-		count += friend != NULL && relay_is_absent(ctx, friend);
+		count += friend != NULL && relay_is_long_offline(ctx, friend);
 	}
 	return count;
 }
 
-void relays_persist_absences(struct members *members, struct context *ctx)
+void relays_persist_downtimes(struct members *members, struct context *ctx)
 {
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
-		struct stored_absence stored = {
-		        .hours = relay_is_offered(ctx, member) ? absence_h(ctx, member) : 0};
+		struct stored_downtime stored = {
+		        .hours = relay_is_offered(ctx, member) ? downtime_h(ctx, member) : 0};
 		struct buffer record = {.max = SIZE_MAX};
 
-		if (stored.hours == member->stored_absence_h)
+		if (stored.hours == member->stored_downtime_h)
 			continue;
-		member->stored_absence_h = stored.hours;
+		member->stored_downtime_h = stored.hours;
 		memcpy(stored.key, member->key, KEY_SIZE);
 		if (stored.hours != 0)
-			schema_write(&record, &absence_schema, &stored);
-		member_persist_absence(ctx, member, buffer_bytes(&record));
+			schema_write(&record, &downtime_schema, &stored);
+		member_persist_downtime(ctx, member, buffer_bytes(&record));
 		buffer_fini(&record);
 	}
 }
 
-void relays_restore_absence(struct members *members, struct bytes record)
+void relays_restore_downtime(struct members *members, struct bytes record)
 {
-	struct stored_absence stored = {.hours = 0};
+	struct stored_downtime stored = {.hours = 0};
 	struct member *member;
 	struct reader reader;
 
 	reader_init(&reader, record);
-	if (!schema_read(&reader, &absence_schema, &stored) || reader_end(&reader) != RESULT_OK)
+	if (!schema_read(&reader, &downtime_schema, &stored) || reader_end(&reader) != RESULT_OK)
 		return;
 	member = members_get_or_add(members, stored.key);
-	member->stored_absence_h = stored.hours;
-	member->earlier_absence_ms = stored.hours * ABSENCE_UNIT_MS;
+	member->stored_downtime_h = stored.hours;
+	member->earlier_downtime_ms = stored.hours * DOWNTIME_UNIT_MS;
 }
 
 static bool is_eligible(const struct context *ctx, const struct member *member)
 {
-	return is_allowed_offer(ctx, member) && !relay_is_absent(ctx, member);
+	return is_allowed_offer(ctx, member) && !relay_is_long_offline(ctx, member);
 }
 
 static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])

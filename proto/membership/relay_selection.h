@@ -22,16 +22,16 @@
 bool relay_is_offered(const struct context *ctx, const struct member *member);
 
 /* Returns true if `member` would be eligible, but has been silent for two days. */
-bool relay_is_absent(const struct context *ctx, const struct member *member);
+bool relay_is_long_offline(const struct context *ctx, const struct member *member);
 
-/* Returns the number of friends for which relay_is_absent() is true. */
-unsigned relays_count_absent(const struct members *members, const struct context *ctx);
+/* Returns the number of friends for which relay_is_long_offline() is true. */
+unsigned relays_count_long_offline(const struct members *members, const struct context *ctx);
 
 /* Persists each relay's downtime whenever it grows by an hour or ends. */
-void relays_persist_absences(struct members *members, struct context *ctx);
+void relays_persist_downtimes(struct members *members, struct context *ctx);
 
-/* Restores a record of kind PERSIST_RELAY_ABSENCE. Ignores a corrupt record. */
-void relays_restore_absence(struct members *members, struct bytes record);
+/* Restores a record of kind PERSIST_RELAY_DOWNTIME. Ignores a corrupt record. */
+void relays_restore_downtime(struct members *members, struct bytes record);
 
 /*
  * Writes the sorted KEY16s of the selected relays to `selected` and returns the count. With `include_self`,

@@ -421,7 +421,7 @@ bool trust_graph_has_path(const struct members *members, struct bytes publishers
 	return has_path;
 }
 
-const struct member *trust_graph_sole_link(const struct members *members, struct bytes publishers)
+const struct member *trust_graph_only_link(const struct members *members, struct bytes publishers)
 {
 	const struct member *friend;
 

@@ -45,7 +45,7 @@ int64_t trust_graph_deadline(const struct members *members);
  *
  * Returns NULL if there is no such friend, if we are a publisher, or if no publisher is connected at all.
  */
-const struct member *trust_graph_sole_link(const struct members *members, struct bytes publishers);
+const struct member *trust_graph_only_link(const struct members *members, struct bytes publishers);
 
 /*
  * Finds friend requests: members whose cards list us but who are not in our `friends` file. Writes up to

@@ -98,7 +98,7 @@ static bool points_to_us(
 	for (unsigned i = 0; i < answer->record_count; i++) {
 		uint8_t key16[KEY16_SIZE];
 
-		if (!mx_host_names_member(ctx, members, answer->records[i].host, key16))
+		if (!mx_host_is_member_name(ctx, members, answer->records[i].host, key16))
 			continue;
 		if (memcmp(key16, ctx->key, KEY16_SIZE) == 0)
 			return true;

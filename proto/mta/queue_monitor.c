@@ -59,7 +59,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domain_count = count;
 	drop_unmonitored(queue);
 	if (count == 0) { /* without domains no listing runs, so these would stay stale */
-		queue->lacks_smarthost = queue->lacks_space = queue->is_failing = queue->is_unavailable =
+		queue->lacks_smarthost = queue->is_low_on_space = queue->is_failing = queue->is_unavailable =
 		        false;
 		queue->outbound_count = queue->lost_count = 0;
 		queue->lost_s = 0;
@@ -111,7 +111,7 @@ static void store_listing(struct queue_monitor *queue, const struct queue_result
 	queue->outbound_count = listing->outbound_count;
 	if (listing->lifetime_s != 0)
 		queue->lifetime_s = listing->lifetime_s;
-	queue->lacks_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;
+	queue->is_low_on_space = listing->has_free_kib && listing->free_kib / 1024 < DISK_FREE_MIN_MB;
 }
 
 static void store_loss(struct queue_monitor *queue, const struct queue_result *listing, int64_t now_s)

@@ -25,7 +25,7 @@ struct queue_monitor {
 	unsigned outbound_count;
 	uint64_t lifetime_s;  /* maximum queue lifetime; 0 if unknown */
 	bool lacks_smarthost; /* see struct queue_result */
-	bool lacks_space;     /* the file system of the queue is nearly full */
+	bool is_low_on_space; /* the file system of the queue is nearly full */
 	bool is_failing;      /* the latest listing failed or was incomplete: `list` may miss mail */
 	bool is_unavailable;  /* the latest listing failed altogether, so no quota can be enforced */
 	struct reason reason; /* why the listing failed; else "" */

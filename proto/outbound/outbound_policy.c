@@ -115,7 +115,7 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
 	        [OUTBOUND_DISABLED] = "disabled",
 	        [OUTBOUND_UNKNOWN_KEY] = "unknown-key",
 	        [OUTBOUND_NULL_SENDER] = "null-sender",
-	        [OUTBOUND_FOREIGN_SENDER] = "foreign-sender",
+	        [OUTBOUND_UNAUTHORIZED_SENDER] = "foreign-sender",
 	        [OUTBOUND_LIMIT_REACHED] = "limit-reached",
 	        [OUTBOUND_BOUNCE_LIMIT] = "bounce-limit",
 	        [OUTBOUND_OVER_QUOTA] = "over-quota",
@@ -166,9 +166,9 @@ static enum outbound_verdict check_client(const struct outbound_policy *policy, 
 		if (!settings->outbound_bounces)
 			return OUTBOUND_NULL_SENDER;
 		if (!has_open_route(inputs->routes, client))
-			return OUTBOUND_FOREIGN_SENDER;
+			return OUTBOUND_UNAUTHORIZED_SENDER;
 	} else if (route == NULL || !route_is_owned_by(route, client->key)) {
-		return OUTBOUND_FOREIGN_SENDER;
+		return OUTBOUND_UNAUTHORIZED_SENDER;
 	}
 	used = outbound_policy_used(policy, ctx, client->key);
 	if (used >= settings->outbound_limit)

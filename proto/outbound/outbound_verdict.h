@@ -17,15 +17,15 @@ enum outbound_verdict {
 	OUTBOUND_TESTING,           /* outgoing port 25 is being tested: ask again in a moment */
 
 	/* The MTA defers the recipient (4xx) for all remaining verdicts. */
-	OUTBOUND_DISABLED,       /* `outbound_limit` is 0, or the setting `observe` or `drain` is on */
-	OUTBOUND_UNKNOWN_KEY,    /* no friend's card pins the client's TLS key */
-	OUTBOUND_NULL_SENDER,    /* MAIL FROM:<>, without the setting `outbound_bounces` */
-	OUTBOUND_FOREIGN_SENDER, /* the sender's domain is not routed to this friend */
-	OUTBOUND_LIMIT_REACHED,  /* the friend has used up its recipients for the day */
-	OUTBOUND_BOUNCE_LIMIT,   /* MAIL FROM:<>, and half the daily limit is used up */
-	OUTBOUND_OVER_QUOTA,     /* the friend's deferred outbound mail has reached its queue quota */
-	OUTBOUND_OTHER_PATH,     /* needs a different transport than earlier recipients */
-	OUTBOUND_PORT_BLOCKED,   /* our outgoing port 25 is blocked */
+	OUTBOUND_DISABLED,            /* `outbound_limit` is 0, or the setting `observe` or `drain` is on */
+	OUTBOUND_UNKNOWN_KEY,         /* no friend's card pins the client's TLS key */
+	OUTBOUND_NULL_SENDER,         /* MAIL FROM:<>, without the setting `outbound_bounces` */
+	OUTBOUND_UNAUTHORIZED_SENDER, /* the sender's domain is not routed to this friend */
+	OUTBOUND_LIMIT_REACHED,       /* the friend has used up its recipients for the day */
+	OUTBOUND_BOUNCE_LIMIT,        /* MAIL FROM:<>, and half the daily limit is used up */
+	OUTBOUND_OVER_QUOTA,          /* the friend's deferred outbound mail has reached its queue quota */
+	OUTBOUND_OTHER_PATH,          /* needs a different transport than earlier recipients */
+	OUTBOUND_PORT_BLOCKED,        /* our outgoing port 25 is blocked */
 	OUTBOUND_VERDICTS
 };
 

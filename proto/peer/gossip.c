@@ -28,7 +28,7 @@ struct gossip_peer {
 	unsigned requested_count;
 	uint64_t announced_counter; /* cards up to this card_counter have been announced */
 	int64_t full_have_ms;       /* monotonic: when the next full HAVE is due */
-	uint64_t served_read;       /* value of peer.reads when the peer last sent WANT */
+	uint64_t last_want_read;    /* value of peer.reads when the peer last sent WANT */
 	unsigned served_count;      /* number of cards that the peer requested in that read */
 };
 
@@ -246,8 +246,8 @@ static enum result on_want(struct gossip_peer *state, struct peer *peer, struct 
 	 * Count the requests per read from the socket. Our answers are buffered until the whole read is
 	 * processed, so only this count bounds their memory.
 	 */
-	if (state->served_read != peer->reads) {
-		state->served_read = peer->reads;
+	if (state->last_want_read != peer->reads) {
+		state->last_want_read = peer->reads;
 		state->served_count = 0;
 	}
 	while (message_next_entry(MESSAGE_HAVE, &cursor, &entry)) {

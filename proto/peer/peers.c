@@ -512,7 +512,7 @@ bool peers_on_message(struct peers *peers, const struct received *received)
 
 	(void)peers;
 	if (received->message->type == MESSAGE_SEEN_AT) {
-		peer->sees_us_at = received->message->address;
+		peer->observed_address = received->message->address;
 		return true;
 	}
 	if (peer->wants_refresh)

@@ -31,15 +31,16 @@ struct peer {
 	uint8_t key[KEY_SIZE]; /* the key we dialed or that authenticated; otherwise zeros */
 	struct endpoint endpoint;
 	bool is_outgoing;
-	bool is_up;                  /* both sides have accepted the session */
-	bool is_closed;              /* closed, but not freed yet */
-	int64_t opened_ms;           /* monotonic */
-	int64_t received_ms;         /* monotonic: when we last received bytes */
-	int64_t sent_ms;             /* monotonic: when we last sent a message */
-	uint64_t reads;              /* number of peers_on_bytes() calls */
-	bool wants_refresh;          /* a REFRESH from this peer is pending */
-	int64_t refresh_allowed_ms;  /* monotonic: the earliest time to carry out the next REFRESH */
-	struct address sees_us_at;   /* our public address, from the peer's latest SEEN_AT; length 0: none */
+	bool is_up;                 /* both sides have accepted the session */
+	bool is_closed;             /* closed, but not freed yet */
+	int64_t opened_ms;          /* monotonic */
+	int64_t received_ms;        /* monotonic: when we last received bytes */
+	int64_t sent_ms;            /* monotonic: when we last sent a message */
+	uint64_t reads;             /* number of peers_on_bytes() calls */
+	bool wants_refresh;         /* a REFRESH from this peer is pending */
+	int64_t refresh_allowed_ms; /* monotonic: the earliest time to carry out the next REFRESH */
+	struct address
+	        observed_address;    /* our public address, from the peer's latest SEEN_AT; length 0: none */
 	struct address sent_seen_at; /* the peer's public address, as we last sent it in SEEN_AT */
 };
 

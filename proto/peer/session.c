@@ -60,7 +60,7 @@ static enum result handshake_write(struct session *session, struct bytes payload
 }
 
 /* Writes the handshake message that carries our proof and our hello. */
-static enum result handshake_introduce(struct session *session, const struct identity *identity)
+static enum result handshake_write_identity(struct session *session, const struct identity *identity)
 {
 	struct buffer payload = {.max = PROOF_SIZE + HELLO_SIZE_MAX};
 
@@ -180,7 +180,7 @@ static enum result handshake_read(
 	if (session->speaks_protocol)
 		TRY(handshake_authenticate(session, bytes_of(payload, payload_length)));
 	if (noise_is_writer(session->handshake))
-		TRY(handshake_introduce(session, identity));
+		TRY(handshake_write_identity(session, identity));
 	if (noise_is_complete(session->handshake))
 		handshake_complete(session);
 	return RESULT_OK;

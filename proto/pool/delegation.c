@@ -10,8 +10,8 @@
 _Static_assert((int)POOLS_MAX <= (int)DELEGATION_POOLS_MAX, "one job covers all pools");
 
 enum {
-	FAULT_POLL_INTERVAL_MS = 15000, /* detect recovery quickly */
-	CHANGE_DELAY_MS = 2000,         /* about the time a publisher needs to apply a new card */
+	FAILING_POLL_INTERVAL_MS = 15000, /* detect recovery quickly */
+	CHANGE_DELAY_MS = 2000,           /* about the time a publisher needs to apply a new card */
 };
 
 void delegation_fini(struct delegation *delegation)
@@ -209,7 +209,7 @@ static int64_t behind_since_ms(
 	return now_ms;
 }
 
-static bool has_fault(const struct delegation *delegation)
+static bool has_failing_server(const struct delegation *delegation)
 {
 	for (unsigned i = 0; i < delegation->count; i++) {
 		if (!delegation->list[i].is_authoritative || delegation->list[i].lacks_own_name)
@@ -244,7 +244,7 @@ bool delegation_on_result(struct delegation *delegation, struct context *ctx, co
 	if (delegation->card_seq != 0)
 		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT,
 		        now_ms + max_ms(CHANGE_DELAY_MS, (now_ms - delegation->card_ms) / 2));
-	if (has_fault(delegation))
-		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, now_ms + FAULT_POLL_INTERVAL_MS);
+	if (has_failing_server(delegation))
+		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, now_ms + FAILING_POLL_INTERVAL_MS);
 	return !reason_is_set(&delegation->reason);
 }

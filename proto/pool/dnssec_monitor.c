@@ -191,7 +191,7 @@ static void offer_key(struct pool_dnssec *pool, struct context *ctx, const uint8
 	persist_keys(pool, ctx);
 }
 
-static bool lacks_any_key(const struct pool_dnssec *pool)
+static bool has_unknown_key(const struct pool_dnssec *pool)
 {
 	for (unsigned i = 0; i < pool->key_count; i++) {
 		if (!pool->keys[i].is_known)
@@ -206,7 +206,7 @@ static bool lacks_any_key(const struct pool_dnssec *pool)
  */
 static void search_keys(struct pool_dnssec *pool, struct context *ctx, const struct members *members)
 {
-	if (!lacks_any_key(pool))
+	if (!has_unknown_key(pool))
 		return;
 	for (unsigned i = 0; i < members->count; i++) {
 		if (members->list[i]->card.dnskey.length == DNSKEY_SIZE)

@@ -13,10 +13,10 @@ const char *copy_verdict_name(enum copy_verdict verdict)
 	        [COPY_INVALID] = "invalid",
 	        [COPY_EXPIRED] = "expired",
 	        [COPY_NOT_YET_VALID] = "not-yet-valid",
-	        [COPY_FOREIGN_KEY] = "foreign-key",
+	        [COPY_UNKNOWN_KEY] = "foreign-key",
 	        [COPY_STALE] = "stale",
 	        [COPY_NO_DS] = "no-ds",
-	        [COPY_LACKS_KEY] = "lacks-key",
+	        [COPY_MISSING_KEY] = "lacks-key",
 	        [COPY_GOOD] = "good",
 	};
 
@@ -42,7 +42,7 @@ const char *guard_step_name(enum guard_step step)
 	        [STEP_LOOKUP_FAILED] = "lookup-failed",
 	        [STEP_PARENT_UNSIGNED] = "parent-unsigned",
 	        [STEP_REPAIR_SERVERS] = "repair-servers",
-	        [STEP_TURN_ON] = "turn-on",
+	        [STEP_ENABLE_DNSSEC] = "turn-on",
 	        [STEP_ADD_DS] = "add-ds",
 	        [STEP_ASK_FOR_DS] = "ask-for-ds",
 	        [STEP_WAIT_TO_ADD_NS] = "wait-to-add-ns",
@@ -110,7 +110,7 @@ static enum copy_verdict verdict_without_ds(const struct guard_view *view, const
 
 	if (settings->publish && address_compare(&copy->address, &settings->public4) == 0 &&
 	        !has_dnskey(view->members->self, copy->signer))
-		return COPY_FOREIGN_KEY;
+		return COPY_UNKNOWN_KEY;
 	if (pool_has_ds(view->pool))
 		return COPY_NO_DS;
 	return copy_days_left(view->ctx, copy) >= COPY_DAYS_LEFT_MIN ? COPY_GOOD : COPY_STALE;
@@ -118,7 +118,7 @@ static enum copy_verdict verdict_without_ds(const struct guard_view *view, const
 
 enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct address *address)
 {
-	static const enum copy_verdict faults[SIGNATURE_STATUSES] = {
+	static const enum copy_verdict verdicts[SIGNATURE_STATUSES] = {
 	        [SIGNATURE_NO_ANSWER] = COPY_NO_ANSWER,
 	        [SIGNATURE_MISSING] = COPY_UNSIGNED,
 	        [SIGNATURE_INVALID] = COPY_INVALID,
@@ -130,9 +130,9 @@ enum copy_verdict ds_guard_verdict(const struct guard_view *view, const struct a
 	if (copy == NULL)
 		return COPY_NO_ANSWER;
 	if (copy->status != SIGNATURE_VALID)
-		return faults[copy->status];
+		return verdicts[copy->status];
 	if (pool_find_key(view->pool, copy->signer) != NULL)
-		return lacks_key_in_use(view, copy) ? COPY_LACKS_KEY : COPY_GOOD;
+		return lacks_key_in_use(view, copy) ? COPY_MISSING_KEY : COPY_GOOD;
 	return verdict_without_ds(view, copy);
 }
 
@@ -153,7 +153,7 @@ int64_t ds_guard_days_left(const struct guard_view *view)
 
 bool copy_is_bogus(enum copy_verdict verdict)
 {
-	return verdict != COPY_NO_ANSWER && verdict != COPY_STALE && verdict != COPY_LACKS_KEY &&
+	return verdict != COPY_NO_ANSWER && verdict != COPY_STALE && verdict != COPY_MISSING_KEY &&
 	       verdict != COPY_GOOD;
 }
 
@@ -296,7 +296,7 @@ static enum guard_step step_to_join(const struct guard_view *view, struct guard_
 		advise_own_ds(view, advice);
 		return STEP_ADD_DS;
 	}
-	if (key == NULL || (verdict != COPY_GOOD && verdict != COPY_LACKS_KEY))
+	if (key == NULL || (verdict != COPY_GOOD && verdict != COPY_MISSING_KEY))
 		return STEP_REPAIR_SERVERS;
 	advice->wait_ms = max_ms(own_ns_wait_ms(view, key), ZONE_TTL_MS);
 	return STEP_WAIT_TO_ADD_NS;
@@ -352,7 +352,7 @@ static enum guard_step next_step(const struct guard_view *view, struct guard_adv
 		return step_to_clean_up(view, advice);
 	if (is_delegated)
 		advise_own_ds(view, advice);
-	return server_count > 0 ? STEP_TURN_ON : STEP_ADD_NS;
+	return server_count > 0 ? STEP_ENABLE_DNSSEC : STEP_ADD_NS;
 }
 
 struct guard_advice ds_guard_advice(const struct guard_view *view)

@@ -32,10 +32,10 @@ enum copy_verdict {
 	COPY_INVALID,
 	COPY_EXPIRED,
 	COPY_NOT_YET_VALID,
-	COPY_FOREIGN_KEY, /* served at our address, but the key is not ours and has no DS */
+	COPY_UNKNOWN_KEY, /* served at our address, but the key is not ours and has no DS */
 	COPY_STALE,       /* there is no DS yet, and its publisher has stopped signing */
 	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
-	COPY_LACKS_KEY,   /* its DNSKEY set lacks the key of another name server */
+	COPY_MISSING_KEY, /* its DNSKEY set lacks the key of another name server */
 	COPY_GOOD,
 	COPY_VERDICTS
 };
@@ -54,7 +54,7 @@ enum guard_step {
 	STEP_LOOKUP_FAILED,     /* the DS set is unknown, or not validated */
 	STEP_PARENT_UNSIGNED,   /* DNSSEC cannot be turned on */
 	STEP_REPAIR_SERVERS,    /* a name server's verdict is not COPY_GOOD */
-	STEP_TURN_ON,           /* add the first DS records in one change; `records` has ours */
+	STEP_ENABLE_DNSSEC,     /* add the first DS records in one change; `records` has ours */
 	STEP_ADD_DS,            /* add our DS, which is in `records` */
 	STEP_ASK_FOR_DS,        /* another publisher has to print its DS */
 	STEP_WAIT_TO_ADD_NS,    /* wait for `wait_ms` at least, for caches to expire */

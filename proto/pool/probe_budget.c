@@ -69,7 +69,7 @@ int64_t probe_budget_ready_ms(
 	return ready_ms;
 }
 
-static void remove_paid_accounts(struct probe_budget *budget, int64_t now_ms)
+static void remove_refilled_accounts(struct probe_budget *budget, int64_t now_ms)
 {
 	unsigned kept = 0;
 
@@ -97,7 +97,7 @@ static void charge_accounts(struct probe_budget *budget, const uint8_t sponsor[K
 		}
 		token_bucket_charge(&account->bucket, now_ms, probes * rates[scope].cost_ms);
 	}
-	remove_paid_accounts(budget, now_ms);
+	remove_refilled_accounts(budget, now_ms);
 }
 
 void probe_budget_charge(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],

@@ -9,17 +9,17 @@ void relay_filter(struct relay_verdict *relays, unsigned count)
 	unsigned reached = 0; /* wanted relays that are reachable */
 
 	for (unsigned i = 0; i < count; i++) {
-		wanted += !relays[i].is_left_out;
-		reached += !relays[i].is_left_out && relays[i].reach == REACH_REACHED;
+		wanted += !relays[i].is_excluded;
+		reached += !relays[i].is_excluded && relays[i].reach == REACH_REACHED;
 	}
 	for (struct relay_verdict *relay = relays; relay < relays + count; relay++) {
 		if (relay->reach == REACH_UNPROBED)
 			relay->listing = LISTING_UNPROBED;
 		else if (relay->reach == REACH_WRONG_HOST)
 			relay->listing = LISTING_WRONG_HOST;
-		else if (relay->is_left_out && relay->reach == REACH_REACHED && reached == 0)
+		else if (relay->is_excluded && relay->reach == REACH_REACHED && reached == 0)
 			relay->listing = LISTING_LAST_RESORT;
-		else if (relay->is_left_out)
+		else if (relay->is_excluded)
 			relay->listing = LISTING_EXCLUDED;
 		else if (relay->reach == REACH_REACHED)
 			relay->listing = LISTING_REACHED;

@@ -37,7 +37,7 @@ enum listing {
 /* The filter's input and result for one of a member's relays. */
 struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
-	bool is_left_out;           /* excluded by the member's card */
+	bool is_excluded;           /* excluded by the member's card */
 	bool has_dynamic_address;
 	enum reach reach; /* at its IPv4 address */
 

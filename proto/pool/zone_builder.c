@@ -50,7 +50,7 @@ unsigned zone_relays(const struct zone_view *view, const struct member *member,
 		if (!has_public_address(relay))
 			continue;
 		verdicts[count++] = (struct relay_verdict){.relay = relay,
-		        .is_left_out = member_excludes_relay(member, relay),
+		        .is_excluded = member_excludes_relay(member, relay),
 		        .has_dynamic_address = relay->card.has_dynamic_address,
 		        .reach = reach_of(view, relay, FAMILY_IPV4)};
 	}

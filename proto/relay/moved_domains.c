@@ -37,7 +37,7 @@ static bool has_moved(const struct moved_domains *before, const struct context *
 	if (mx == NULL || mx->verdict == MX_VERDICT_UNKNOWN)
 		return sorted_find(before->list, before->count, sizeof *before->list, domain, by_name_at) !=
 		       NULL;
-	return mx->verdict == MX_VERDICT_MEMBER && !mx_names_member(mx, ctx->key);
+	return mx->verdict == MX_VERDICT_MEMBER && !mx_points_to_member(mx, ctx->key);
 }
 
 /* `relay` is NULL if we don't have its card. */

@@ -147,7 +147,7 @@ void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, s
 
 /* --- Results --- */
 
-bool mx_host_names_member(
+bool mx_host_is_member_name(
         const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE])
 {
 	if (settings_member_name(ctx->settings, host, key))
@@ -191,7 +191,7 @@ static const struct mx_record *find_owner(const struct context *ctx, const struc
 		const struct mx_record *record = &answer->records[i];
 		uint8_t key[KEY16_SIZE];
 
-		if (!mx_host_names_member(ctx, members, record->host, key))
+		if (!mx_host_is_member_name(ctx, members, record->host, key))
 			continue;
 		if (best == NULL || record->preference < best->preference ||
 		        (record->preference == best->preference && wins_tie(members, key, owner))) {

@@ -94,11 +94,11 @@ const struct mx_status *mx_monitor_get_next(
  * Returns true and sets `key` if the MX host identifies a member (SPEC 8.3). Inside a pool, any KEY16 counts.
  * Elsewhere it must be a known key, since any 16-letter label also parses as a KEY16.
  */
-bool mx_host_names_member(
+bool mx_host_is_member_name(
         const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE]);
 
 /* Returns true if the MX makes the member with `key` the owner of the domain. */
-static inline bool mx_names_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
+static inline bool mx_points_to_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
 {
 	return status->verdict == MX_VERDICT_MEMBER && memcmp(key, status->owner, KEY16_SIZE) == 0;
 }

@@ -28,7 +28,7 @@ static bool owner_has_address(
 }
 
 /* Selects `candidate` unless its address and port already have an equally good next hop. */
-static void consider(struct pin_conflicts *conflicts, const struct chosen_hop *candidate)
+static void select_if_better(struct pin_conflicts *conflicts, const struct chosen_hop *candidate)
 {
 	size_t size = sizeof *candidate;
 	struct chosen_hop *chosen =
@@ -57,7 +57,7 @@ void pin_conflicts_init(
 			continue;
 		candidate.is_current = route_is_owned_by(route, ctx->key) ||
 		                       owner_has_address(ctx, route, &candidate.next_hop.address);
-		consider(conflicts, &candidate);
+		select_if_better(conflicts, &candidate);
 	}
 }
 

@@ -58,7 +58,7 @@ enum accept_status route_policy_check_domain(const struct context *ctx, const st
 		return ACCEPT_MX_UNKNOWN;
 	if (mx->verdict != MX_VERDICT_MEMBER)
 		return ACCEPT_MX_ELSEWHERE;
-	return mx_names_member(mx, member->key) ? ACCEPT_OK : ACCEPT_MX_OTHER_MEMBER;
+	return mx_points_to_member(mx, member->key) ? ACCEPT_OK : ACCEPT_MX_OTHER_MEMBER;
 }
 
 bool route_policy_can_deliver_by_mx(

@@ -245,7 +245,7 @@ static bool is_local_claim_valid(const struct pass *pass, const struct route *ro
 	const struct mx_status *mx = mx_monitor_get(pass->inputs->mx, domain);
 	enum mx_verdict verdict = mx != NULL ? mx->verdict : MX_VERDICT_UNKNOWN;
 
-	if (verdict == MX_VERDICT_MEMBER && mx_names_member(mx, pass->ctx->key))
+	if (verdict == MX_VERDICT_MEMBER && mx_points_to_member(mx, pass->ctx->key))
 		return true;
 	/* An unknown key is probably a typo, and must not stop mail arriving through the old MX. */
 	if (verdict == MX_VERDICT_MEMBER && members_find16(pass->inputs->members, mx->owner) != NULL)
@@ -371,7 +371,7 @@ static void apply_lease(struct pass *pass, struct route *route, const struct mx_
 {
 	bool is_unknown = mx->verdict == MX_VERDICT_UNKNOWN;
 
-	if (is_unknown || (is_served(pass->routes, route->member) && mx_names_member(mx, route->member)))
+	if (is_unknown || (is_served(pass->routes, route->member) && mx_points_to_member(mx, route->member)))
 		renew_route(pass, route, false);
 	if (is_unknown || pass->ctx->now.wall_ms / 1000 < route->lease.expires_s)
 		open_route(pass, route);
@@ -437,7 +437,7 @@ static void wind_down_route(struct pass *pass, struct route *route)
 {
 	const struct settings *settings = pass->ctx->settings;
 	struct mx_status mx = effective_mx(pass, route->domain);
-	bool names_other = mx.verdict == MX_VERDICT_MEMBER && !mx_names_member(&mx, route->member);
+	bool names_other = mx.verdict == MX_VERDICT_MEMBER && !mx_points_to_member(&mx, route->member);
 	const struct member *friend = names_other ? find_friend_for(pass, mx.owner, route->domain) : NULL;
 
 	if (!names_other && mx.verdict != MX_VERDICT_UNKNOWN)

@@ -20,7 +20,7 @@ struct queue_level queue_level_of(
         const struct context *ctx, const struct queue_monitor *queue, const struct routes *routes)
 {
 	int64_t now_s = ctx->now.wall_ms / 1000;
-	bool is_full = queue->lacks_space;
+	bool is_full = queue->is_low_on_space;
 	uint64_t messages = 0;
 	int64_t oldest_s = now_s;
 

@@ -238,10 +238,10 @@ void recipient_maps_run(struct recipient_maps *maps, struct context *ctx, const 
         const struct members *members, const struct routes *routes, const struct local_recipients *own)
 {
 	const struct route_owner *self = routes_find_owner(routes, ctx->key);
-	uint64_t own_generation = self != NULL ? self->generation + own->generation : 0;
+	uint64_t local_generation = self != NULL ? self->generation + own->generation : 0;
 
-	maps->needs_write |= maps->own_generation != own_generation;
-	maps->own_generation = own_generation;
+	maps->needs_write |= maps->local_generation != local_generation;
+	maps->local_generation = local_generation;
 	if (maps->routes_generation != routes->generation || ctx->now.mono_ms >= maps->next_sweep_ms)
 		sweep(maps, ctx, peers, members, routes);
 	if (maps->needs_write)

@@ -38,7 +38,7 @@ struct recipient_maps {
 	bool needs_write;
 	int64_t next_sweep_ms;
 	uint64_t routes_generation; /* route generation at the last sweep */
-	uint64_t own_generation;    /* changes with our own lists and routes */
+	uint64_t local_generation;  /* changes with our own lists and routes */
 };
 
 /* Frees all lists. */

@@ -163,7 +163,7 @@ static const struct description {
                 N_("Use your router's public address. If it doesn't have one, delete the line.")},
         [CONFIG_POOL_IS_CLAIMED] = {"pool_is_claimed", N_("%s is the pool zone, so it cannot have mailboxes"),
                 N_("Use a different domain or rename the pool.")},
-        [CONFIG_ALERT_TO_OWN_DOMAIN] = {"alert_to_own_domain",
+        [CONFIG_ALERT_TO_LOCAL_DOMAIN] = {"alert_to_own_domain",
                 N_("alert_to is in your own domain %s, so alerts would not arrive during an outage"),
                 N_("Use a mailbox on another server.")},
         [CONFIG_HOME_IS_RELAY] = {"home_is_relay",

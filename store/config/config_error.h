@@ -74,10 +74,10 @@ enum config_error_code {
 	CONFIG_NO_PUBLIC_ADDRESS, /* the setting that needs it */
 	CONFIG_DYNAMIC_PUBLISHER,
 	CONFIG_PUBLISHER_NOT_RELAY,
-	CONFIG_ADDRESS_NOT_PUBLIC,  /* address */
-	CONFIG_POOL_IS_CLAIMED,     /* domain */
-	CONFIG_ALERT_TO_OWN_DOMAIN, /* domain */
-	CONFIG_HOME_IS_RELAY,       /* -; port */
+	CONFIG_ADDRESS_NOT_PUBLIC,    /* address */
+	CONFIG_POOL_IS_CLAIMED,       /* domain */
+	CONFIG_ALERT_TO_LOCAL_DOMAIN, /* domain */
+	CONFIG_HOME_IS_RELAY,         /* -; port */
 	CONFIG_PORT_CONFLICT,
 
 	CONFIG_ERROR_COUNT

@@ -364,7 +364,7 @@ static bool check_consistency(struct parser *p)
 			return reject(p, CONFIG_POOL_IS_CLAIMED, settings->pools[i].text);
 	}
 	if (alert_at != NULL && config_claims(settings, alert_at + 1))
-		return reject(p, CONFIG_ALERT_TO_OWN_DOMAIN, alert_at + 1);
+		return reject(p, CONFIG_ALERT_TO_LOCAL_DOMAIN, alert_at + 1);
 	return check_ports(p) && check_home_is_not_relay(p);
 }
 

@@ -25,8 +25,8 @@ void addresses_observe(const struct world *world, const struct node *node, struc
 	for (const struct node *other = world->nodes; other < world->nodes + world->node_count; other++) {
 		if (other->line != LINE_BEHIND_NAT || other == node || !network_reaches(world, node, other))
 			continue;
-		memcpy(view->sightings[count].friend, other->key, KEY_SIZE);
-		view->sightings[count++].address = other->public;
+		memcpy(view->observed_sources[count].friend, other->key, KEY_SIZE);
+		view->observed_sources[count++].address = other->public;
 	}
 }
 

@@ -476,7 +476,7 @@ static void run_relay_roster(const struct job_call *call)
 			const struct node *relay = &call->world->nodes[j];
 
 			mta->has_moved[i][j] = admission_domain_has_moved(roster,
-			        relay == call->node ? own_relay_key : relay->key,
+			        relay == call->node ? local_relay_key : relay->key,
 			        call->world->domains[i].name);
 		}
 	}
@@ -531,7 +531,7 @@ static void run_alert(const struct job_call *call)
 	        alert->subjects.count > 0 ? alert->subjects.names[0] : "nothing");
 }
 
-static void run_absence_notice(const struct job_call *call)
+static void run_outage_notice(const struct job_call *call)
 {
 	const struct outage_notice_request *notice = &call->request->outage;
 
@@ -565,7 +565,7 @@ void job_run(
 	        [JOB_RELAY_ROSTER] = run_relay_roster,
 	        [JOB_INGRESS_STATUS] = run_ingress_status,
 	        [JOB_ALERT] = run_alert,
-	        [JOB_OUTAGE_NOTICE] = run_absence_notice,
+	        [JOB_OUTAGE_NOTICE] = run_outage_notice,
 	};
 
 	if (runners[request->type] == NULL) {

@@ -47,7 +47,7 @@ static void finish(struct domain_scan *scan)
 
 static void on_result(void *context, const struct exchange_result *result);
 
-static bool is_settled(const struct domain_scan *scan, const struct checked_domain *entry)
+static bool can_skip_probe(const struct domain_scan *scan, const struct checked_domain *entry)
 {
 	return entry->is_rejected ||
 	       (scan->client.length == 0 && strcmp(entry->domain.text, scan->probed.text) == 0);
@@ -63,7 +63,7 @@ static void probe_next(struct domain_scan *scan)
 		scan->client.length = 0;
 		scan->index = 0;
 	}
-	while (scan->index < scan->count && is_settled(scan, &scan->domains[scan->index]))
+	while (scan->index < scan->count && can_skip_probe(scan, &scan->domains[scan->index]))
 		scan->index++;
 	if (scan->index == scan->count) {
 		finish(scan);
@@ -79,7 +79,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct domain_scan *scan = context;
 	struct checked_domain *entry = &scan->domains[scan->index++];
 
-	entry->is_rejected = verdict_lacks_domain(result, scan->client.length > 0);
+	entry->is_rejected = verdict_is_unknown_domain(result, scan->client.length > 0);
 	if (entry->is_rejected)
 		entry->reason = exchange_reason(result);
 	if (result->code == 0 || result->step != STEP_RCPT)

@@ -459,7 +459,7 @@ static const struct address *next_address(struct upstream *upstream)
  * Detects a `home` host name that resolves to our own relay, which the configuration parser cannot check. The
  * relay would loop every recipient back to us, even for probes, until it ran out of processes.
  */
-static bool is_own_relay(const struct upstream *upstream, const struct address *server)
+static bool is_local_relay(const struct upstream *upstream, const struct address *server)
 {
 	const struct settings *settings = upstream->ingress->settings;
 
@@ -481,8 +481,8 @@ static void connect_next(struct upstream *upstream, int error)
 	while ((server = next_address(upstream)) != NULL) {
 		int fd;
 
-		if (is_own_relay(upstream, server)) {
-			end(upstream, failure_reason(FAILURE_OWN_RELAY));
+		if (is_local_relay(upstream, server)) {
+			end(upstream, failure_reason(FAILURE_LOCAL_RELAY));
 			return;
 		}
 		if (is_transparent && server->length != upstream->client.length)

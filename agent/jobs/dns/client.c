@@ -488,7 +488,7 @@ bool dns_test_validation(struct dns_client *client, struct address *unvalidating
 
 /* --- Authoritative servers --- */
 
-bool dns_address_is_own(const struct settings *settings, const struct address *address)
+bool dns_address_is_ours(const struct settings *settings, const struct address *address)
 {
 	return sockaddr_is_local(address) || address_compare(address, &settings->public4) == 0 ||
 	       address_compare(address, &settings->public6) == 0;
@@ -524,7 +524,7 @@ static unsigned list_addresses(
 	return count;
 }
 
-bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server)
+bool dns_has_no_ipv4_route(const struct dns_client *client, const struct address *server)
 {
 	/* Relays and publishers must not base decisions on cached data (SPEC 8.4). */
 	return server->length == ADDRESS_V4_BYTES && !client->settings->relay && !client->settings->publish &&
@@ -550,7 +550,7 @@ ldns_pkt *dns_query_server(struct dns_client *client, const struct address *serv
 
 	if (!may_query(client, server))
 		return NULL;
-	if (dns_lacks_ipv4(client, server))
+	if (dns_has_no_ipv4_route(client, server))
 		return query_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
 	for (unsigned i = 0; i < count && response == NULL; i++)

@@ -79,12 +79,12 @@ bool dns_test_validation(struct dns_client *client, struct address *unvalidating
  * Returns true if `server` is an IPv4 address to which this machine has no route. Always false on a relay or
  * a publisher, which must not fall back to a resolver's cache.
  */
-bool dns_lacks_ipv4(const struct dns_client *client, const struct address *server);
+bool dns_has_no_ipv4_route(const struct dns_client *client, const struct address *server);
 
 /*
  * Queries one server without recursion; returns like dns_query_resolver(). Refuses nonpublic addresses so
  * that a hostile NS record cannot direct us to loopback, the LAN or the VPN. Falls back to the resolver if
- * dns_lacks_ipv4().
+ * dns_has_no_ipv4_route().
  */
 ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);
@@ -130,7 +130,7 @@ char *dns_record_text(const ldns_rr *record);
 bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial);
 
 /* Returns true if `address` is on this machine, or is its public address. */
-bool dns_address_is_own(const struct settings *settings, const struct address *address);
+bool dns_address_is_ours(const struct settings *settings, const struct address *address);
 
 /* Returns true if `name` is `zone`, or is below it. */
 bool dns_name_is_within(const char *name, const char *zone);

@@ -12,18 +12,18 @@
 enum { LOOKUPS_TIMEOUT_MS = 20000 };
 
 /* Returns EXIT_NAMES_OK if `name` resolves to us, EXIT_NAMES_UNTESTED if the lookup fails, else `fault`. */
-static enum exit_names test_name(struct dns_client client, const char *name, enum exit_names fault)
+static enum exit_names test_name(struct dns_client client, const char *name, enum exit_names on_mismatch)
 {
 	struct dns_server host;
 
 	if (!dns_name_is_host(name))
-		return fault;
+		return on_mismatch;
 	host = dns_find_host(&client, name);
 	for (unsigned i = 0; i < host.address_count; i++) {
 		if (address_compare(&host.addresses[i], &client.settings->public4) == 0)
 			return EXIT_NAMES_OK;
 	}
-	return host.address_count > 0 || dns_has_no_address(client, name) ? fault : EXIT_NAMES_UNTESTED;
+	return host.address_count > 0 || dns_has_no_address(client, name) ? on_mismatch : EXIT_NAMES_UNTESTED;
 }
 
 static enum exit_names test_names(struct dns_client client, const char *helo, struct domain_name *ptr)

@@ -83,7 +83,7 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 	for (unsigned i = 0; i < host->address_count; i++) {
 		if (!settings_is_public(settings, &host->addresses[i]))
 			continue;
-		if (dns_address_is_own(settings, &host->addresses[i]))
+		if (dns_address_is_ours(settings, &host->addresses[i]))
 			return FIT_POINTS_HERE;
 		fit = FIT_EXISTS;
 	}
@@ -91,7 +91,7 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 }
 
 /* Selects `name` if its fit is at least `least` and better than every earlier candidate. */
-static void consider(struct search *search, struct domain_name name, enum fit least)
+static void select_if_better(struct search *search, struct domain_name name, enum fit least)
 {
 	struct dns_client client = client_for_lookup(search);
 	struct dns_server host;
@@ -118,7 +118,7 @@ static void consider_reverse_name(struct search *search)
 		return;
 	if (!dns_find_reverse_name(client_for_lookup(search), address, &name))
 		name = search->stored;
-	consider(search, name, FIT_POINTS_HERE);
+	select_if_better(search, name, FIT_POINTS_HERE);
 }
 
 /* Considers our pool names or, without a pool, our static MX name (SPEC 3.4, 9.10). */
@@ -130,10 +130,10 @@ static void consider_community_names(struct search *search, const uint8_t key[KE
 	if (settings->pool_count > 0) {
 		if (settings->relay &&
 		        host_label(settings->name, strlen(settings->name), key, label) == RESULT_OK)
-			consider(search, name_below(label, settings->pools), FIT_POINTS_HERE);
-		consider(search, name_below(key16_text(key).text, settings->pools), FIT_EXISTS);
+			select_if_better(search, name_below(label, settings->pools), FIT_POINTS_HERE);
+		select_if_better(search, name_below(key16_text(key).text, settings->pools), FIT_EXISTS);
 	} else if (settings->domain_count > 0) {
-		consider(search, name_below(key16_text(key).text, settings->domains), FIT_EXISTS);
+		select_if_better(search, name_below(key16_text(key).text, settings->domains), FIT_EXISTS);
 	}
 }
 
@@ -144,9 +144,9 @@ void job_helo_lookup(
 
 	if (!dns_client_start(&search.client, worker->config, 2 * LOOKUP_TIMEOUT_MS, result))
 		return;
-	consider(&search, machine_name(), FIT_EXISTS);
+	select_if_better(&search, machine_name(), FIT_EXISTS);
 	consider_reverse_name(&search);
-	consider(&search, worker->config->settings.public_host, FIT_EXISTS);
+	select_if_better(&search, worker->config->settings.public_host, FIT_EXISTS);
 	consider_community_names(&search, request->own_key);
 
 	if (search.is_stored_unconfirmed)

@@ -49,7 +49,7 @@ static void prefer_reachable(const struct dns_client *client, struct dns_server 
 {
 	unsigned first = 0; /* IPv4 comes first */
 
-	while (first < server->address_count && dns_lacks_ipv4(client, &server->addresses[first]))
+	while (first < server->address_count && dns_has_no_ipv4_route(client, &server->addresses[first]))
 		first++;
 	if (first == server->address_count)
 		return;

@@ -39,7 +39,7 @@ static bool is_this_machine(struct dns_client *client, const char *name, bool *h
 
 			is_own = dns_record_address(ldns_rr_list_rr(records, k), &address) &&
 			         settings_is_public(client->settings, &address) &&
-			         dns_address_is_own(client->settings, &address);
+			         dns_address_is_ours(client->settings, &address);
 		}
 		ldns_pkt_free(response);
 	}

@@ -34,7 +34,7 @@ enum {
 	STATUS_TIMEOUT_MS = 10000,
 	LOOKUP_TIMEOUT_MS = 5000,
 	SESSION_TIMEOUT_MS = 20000,
-	LAST_SESSION_MS = 15000,
+	FALLBACK_RESERVE_MS = 15000,
 	POSTMASTER_MS = 10000, /* reserved for the postmaster's copy of an alert */
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 32, /* limits how many subjects an alert describes */
@@ -207,10 +207,10 @@ static bool deliver_without_resolver(struct delivery *delivery, struct dns_clien
 {
 	bool is_delivered;
 
-	delivery->deadline_ms -= LAST_SESSION_MS;
+	delivery->deadline_ms -= FALLBACK_RESERVE_MS;
 	dns->deadline_ms = delivery->deadline_ms;
 	is_delivered = deliver_by_mx(delivery, dns, domain);
-	delivery->deadline_ms += LAST_SESSION_MS;
+	delivery->deadline_ms += FALLBACK_RESERVE_MS;
 	return is_delivered || deliver_to_address(delivery, &loopback_address);
 }
 
@@ -246,7 +246,7 @@ static void deliver_external(struct delivery *delivery, const struct worker *wor
 {
 	struct reason reason = NO_REASON;
 
-	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - LAST_SESSION_MS, &reason))
+	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - FALLBACK_RESERVE_MS, &reason))
 		return;
 	delivery->skips_local_mta |= worker->config->settings.exit_count > 0;
 	deliver(delivery, worker->config, strrchr(by_exit->to, '@') + 1, result);

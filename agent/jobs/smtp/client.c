@@ -335,7 +335,7 @@ enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const str
 }
 
 /* Records why the last reply is unacceptable. Returns false. */
-static bool decline(struct smtp_session *session, enum failure failure)
+static bool fail_on_reply(struct smtp_session *session, enum failure failure)
 {
 	session->reply.failure = failure;
 	return false;
@@ -345,8 +345,8 @@ bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, co
         const struct mx_pins *pins)
 {
 	if (!session->offers_starttls)
-		return decline(session, FAILURE_NO_STARTTLS);
+		return fail_on_reply(session, FAILURE_NO_STARTTLS);
 	if (smtp_starttls(session, server_name) != SMTP_OK || smtp_hello(session, own_name) != SMTP_OK)
 		return false;
-	return mx_pins_contain(pins, session->pin) || decline(session, FAILURE_WRONG_TLS_KEY);
+	return mx_pins_contain(pins, session->pin) || fail_on_reply(session, FAILURE_WRONG_TLS_KEY);
 }

@@ -68,7 +68,7 @@ static bool find_mx_host(struct dns_client *dns, const char *domain, unsigned ra
 static bool is_remote_public_ipv4(const struct settings *settings, const struct address *address)
 {
 	return address->length == 4 && settings_is_public(settings, address) &&
-	       !dns_address_is_own(settings, address);
+	       !dns_address_is_ours(settings, address);
 }
 
 static void look_up(const struct config *config, struct attempt *attempt)

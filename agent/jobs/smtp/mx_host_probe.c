@@ -35,7 +35,7 @@ static bool is_our_name(const struct settings *settings, const char *name)
 
 static bool is_our_server(const struct settings *settings, const struct address *address)
 {
-	return dns_address_is_own(settings, address) ||
+	return dns_address_is_ours(settings, address) ||
 	       strcmp(address_text(address).text, settings->home_server.host) == 0;
 }
 

@@ -128,9 +128,9 @@ void job_canary(const struct worker *worker, const struct job_request *request, 
 {
 	const struct settings *settings = &worker->config->settings;
 	const struct canary_request *canary = &request->canary;
-	bool is_own_relay = address_is_loopback(&canary->address);
-	const struct address *from = is_own_relay ? NULL : &settings->vpn.address;
-	struct endpoint relay = {canary->address, is_own_relay ? loopback_port(worker->paths) : SMTP_PORT};
+	bool is_local_relay = address_is_loopback(&canary->address);
+	const struct address *from = is_local_relay ? NULL : &settings->vpn.address;
+	struct endpoint relay = {canary->address, is_local_relay ? loopback_port(worker->paths) : SMTP_PORT};
 	struct smtp_session session;
 	enum smtp_status status = smtp_open(&session, from, &relay, CANARY_TIMEOUT_MS);
 	bool lacks_key;
@@ -216,7 +216,7 @@ static void fetch_default_key(struct smtp_session *session, const char *own_name
 		mx_pins_add(key, session->pin);
 }
 
-static void probe_own_mta(const struct worker *worker, struct mta_probe_result *found)
+static void probe_local_mta(const struct worker *worker, struct mta_probe_result *found)
 {
 	struct smtp_session session;
 	const struct address *vpn = &worker->config->settings.vpn.address;
@@ -323,5 +323,5 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 	else if (is_diverted(worker))
 		found->reason = failure_reason(FAILURE_PORT_DIVERTED);
 	else
-		probe_own_mta(worker, found);
+		probe_local_mta(worker, found);
 }

@@ -205,8 +205,8 @@ static void reports_public_addresses_on_change(void **state)
 	assert_poll("");
 	config->friend_count = 2;
 	assert_poll("network");
-	assert_int_equal(reported_network.sightings[0].friend[0], 2);
-	assert_int_equal(address_compare(&reported_network.sightings[0].address, &public), 0);
+	assert_int_equal(reported_network.observed_sources[0].friend[0], 2);
+	assert_int_equal(address_compare(&reported_network.observed_sources[0].address, &public), 0);
 	config->public_source = ADDRESS_AUTO;
 	assert_poll("network");
 	assert_true(reported_network.local4.length == 4 && reported_network.local6.length == 16);

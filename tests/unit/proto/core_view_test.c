@@ -208,11 +208,11 @@ static void hides_beacon_of_silent_member(void **state)
 	struct member_view self = core_view_member(cluster.nodes[LUZ].core, cluster.nodes[LUZ].person.key);
 
 	(void)state;
-	assert_true(self.beacon != NULL && self.heard_age_s == -1 && eva_at_luz().beacon != NULL);
+	assert_true(self.beacon != NULL && self.last_seen_age_s == -1 && eva_at_luz().beacon != NULL);
 	cluster.nodes[EVA].is_offline = true;
 	cluster_wait(600);
 	assert_null(eva_at_luz().beacon);
-	assert_in_range(eva_at_luz().heard_age_s, 600, 730);
+	assert_in_range(eva_at_luz().last_seen_age_s, 600, 730);
 	assert_false(eva_at_luz().is_connected || eva_at_luz().is_served);
 }
 

@@ -191,7 +191,7 @@ static void answer_canary(
 	memcpy(arrival.relay, (relay->delivers_as != NULL ? relay->delivers_as : relay)->person.key,
 	        KEY_SIZE);
 	if (relay == sender) /* as the real ingress does */
-		memcpy(arrival.relay, own_relay_key, KEY_SIZE);
+		memcpy(arrival.relay, local_relay_key, KEY_SIZE);
 	memcpy(arrival.token, request->canary.token, CANARY_TOKEN_SIZE);
 	record_canary(&arrival);
 	if (cluster.is_flooded)

@@ -25,9 +25,9 @@ static int setup(void **state)
 
 static void report_eva_address(enum node_index witness, struct address address)
 {
-	struct network_view view = {.sightings[0].address = address};
+	struct network_view view = {.observed_sources[0].address = address};
 
-	memcpy(view.sightings[0].friend, cluster.nodes[EVA].person.key, KEY_SIZE);
+	memcpy(view.observed_sources[0].friend, cluster.nodes[EVA].person.key, KEY_SIZE);
 	core_set_network(cluster.nodes[witness].core, cluster.now, &view);
 	cluster_wait(10);
 }

@@ -348,7 +348,7 @@ static void withdraws_failing_relays_only_if_half_remain(void **state)
 		}
 		relays_decide(evidence, count, decisions);
 		for (unsigned k = 0; k < count; k++)
-			assert_int_equal(decisions[k].is_left_out, cases[i][1][k] == '-');
+			assert_int_equal(decisions[k].is_excluded, cases[i][1][k] == '-');
 	}
 }
 

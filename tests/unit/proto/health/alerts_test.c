@@ -206,8 +206,8 @@ static void restart_does_not_resolve_alert(void **state)
 	warn(FINDING_RELAY_MTA_DOWN);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	restart();
-	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
-	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), RECOVERY);
 }
 
 static void verifies_new_destination_once_across_restarts(void **state)
@@ -348,8 +348,8 @@ static void upgrade_keeps_alert_stored_without_member(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	restart();
 	warnings = (struct warnings){.list = &dead, .count = 1};
-	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
-	assert_int_equal(run_after(ALERT_RELEARN_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -23,10 +23,10 @@ static void counts_backlog_per_relay_and_reports_it_for_a_day(void **state)
 {
 	(void)state;
 	record_three_messages();
-	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86400), 2);
-	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S), 1);
-	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 86401), 0);
-	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S - 86401), 0);
+	assert_int_equal(backlog_delivered_count(&status, counts[ANA].key, NOW_S + 86400), 2);
+	assert_int_equal(backlog_delivered_count(&status, counts[ROSA].key, NOW_S), 1);
+	assert_int_equal(backlog_delivered_count(&status, counts[ANA].key, NOW_S + 86401), 0);
+	assert_int_equal(backlog_delivered_count(&status, counts[ANA].key, NOW_S - 86401), 0);
 }
 
 static void long_gap_resets_all_counts(void **state)
@@ -34,8 +34,8 @@ static void long_gap_resets_all_counts(void **state)
 	(void)state;
 	record_three_messages();
 	backlog_record(&status, &counts[ROSA], NOW_S + 7201);
-	assert_int_equal(backlog_count(&status, counts[ANA].key, NOW_S + 7201), 0);
-	assert_int_equal(backlog_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
+	assert_int_equal(backlog_delivered_count(&status, counts[ANA].key, NOW_S + 7201), 0);
+	assert_int_equal(backlog_delivered_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
 }
 
 UNIT_MAIN(T(counts_backlog_per_relay_and_reports_it_for_a_day), T(long_gap_resets_all_counts))

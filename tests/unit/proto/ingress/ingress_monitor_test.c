@@ -153,7 +153,7 @@ static void warns_if_server_cannot_see_client_address(void **state)
 static void sums_daily_message_counts_per_relay(void **state)
 {
 	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
-	        {.day = 2, .messages = 5}}; /* the last has own_relay_key */
+	        {.day = 2, .messages = 5}}; /* the last has local_relay_key */
 	const uint8_t *ana = cluster.nodes[ANA].person.key;
 
 	(void)state;

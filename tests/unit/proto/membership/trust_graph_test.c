@@ -70,7 +70,7 @@ static void list_one_sided(struct person *person, const struct person *other)
 
 static const struct member *sole_link_to(const struct person *publisher)
 {
-	return trust_graph_sole_link(&members, bytes_of(publisher->key, KEY_SIZE));
+	return trust_graph_only_link(&members, bytes_of(publisher->key, KEY_SIZE));
 }
 
 static void friends_of_friends_are_members(void **state)

@@ -62,9 +62,9 @@ static void friend_may_only_send_from_its_domains(void **state)
 	allow_outbound(10);
 	assert_int_equal(check(&luz, "luz@Luz.TEST"), OUTBOUND_OK);
 	for (unsigned i = 0; i < sizeof foreign / sizeof *foreign; i++)
-		assert_int_equal(check(&luz, foreign[i]), OUTBOUND_FOREIGN_SENDER);
+		assert_int_equal(check(&luz, foreign[i]), OUTBOUND_UNAUTHORIZED_SENDER);
 	memset(overlong + strlen(overlong), 'a', DOMAIN_LENGTH_MAX + 1);
-	assert_int_equal(check(&luz, overlong), OUTBOUND_FOREIGN_SENDER);
+	assert_int_equal(check(&luz, overlong), OUTBOUND_UNAUTHORIZED_SENDER);
 }
 
 /* SPEC 8.15 */
@@ -105,8 +105,8 @@ static void held_route_does_not_authorize_sending(void **state)
 	allow_outbound(10);
 	rig_set_mx(&eva);
 	rig_pass(3 * MINUTE_MS);
-	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_FOREIGN_SENDER);
-	assert_int_equal(check(&luz, ""), OUTBOUND_FOREIGN_SENDER);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_UNAUTHORIZED_SENDER);
+	assert_int_equal(check(&luz, ""), OUTBOUND_UNAUTHORIZED_SENDER);
 }
 
 static void each_friend_has_a_daily_limit(void **state)
@@ -199,7 +199,7 @@ static void a_probe_is_neither_counted_nor_logged(void **state)
 	(void)state;
 	allow_outbound(1);
 	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_OK);
-	assert_int_equal(check_once(&luz, "mesh-probe@paz.test", "x@y.test"), OUTBOUND_FOREIGN_SENDER);
+	assert_int_equal(check_once(&luz, "mesh-probe@paz.test", "x@y.test"), OUTBOUND_UNAUTHORIZED_SENDER);
 	assert_int_equal(check(&luz, "mesh-probe@x@luz.test"), OUTBOUND_OK);
 	assert_int_equal(check_once(&luz, "mesh-probe@luz.test", "x@y.test"), OUTBOUND_LIMIT_REACHED);
 	rig_pass(0);

@@ -201,7 +201,7 @@ static void only_our_own_ds_is_ever_offered(void **state)
 	(void)state;
 	memcpy(copies[1].signer, dnskeys[2], DNSKEY_SIZE);
 	look_up(0, DS_VALIDATED, "");
-	assert_advice(STEP_TURN_ON, 1, true);
+	assert_advice(STEP_ENABLE_DNSSEC, 1, true);
 	advice = ds_guard_advice(&view);
 	assert_true(ds_record_equal(&advice.records[0].ds, &own));
 	serve_keys("ab");
@@ -226,7 +226,7 @@ static void no_ds_is_advised_unless_every_copy_is_good(void **state)
 	look_up(0, DS_NOT_VALIDATED, "");
 	assert_advice(STEP_LOOKUP_FAILED, 0, true);
 	look_up(0, DS_VALIDATED, "");
-	assert_advice(STEP_TURN_ON, 1, true);
+	assert_advice(STEP_ENABLE_DNSSEC, 1, true);
 
 	copies[0].signer[0]++; /* a forged answer */
 	look_up(0, DS_VALIDATED, "");

@@ -20,7 +20,7 @@ static unsigned decide(const char *text, struct relay_verdict relays[RELAYS_MAX]
 	for (unsigned i = 0; i < count; i++) {
 		int kind = tolower(text[i]);
 
-		relays[i] = (struct relay_verdict){.is_left_out = kind != text[i],
+		relays[i] = (struct relay_verdict){.is_excluded = kind != text[i],
 		        .has_dynamic_address = kind == 'd',
 		        .reach = REACH_SILENT};
 		if (kind == 'r')
@@ -96,8 +96,8 @@ static void fail_open_keeps_half_of_wanted_relays(void **state)
 			text[i] = kinds[number >> 2 * i & 3];
 		decide(text, relays);
 		for (unsigned i = 0; i < RELAYS; i++) {
-			wanted += !relays[i].is_left_out;
-			listed += !relays[i].is_left_out && relay_is_listed(&relays[i]);
+			wanted += !relays[i].is_excluded;
+			listed += !relays[i].is_excluded && relay_is_listed(&relays[i]);
 			assert_true(text[i] != 'r' || relay_is_listed(&relays[i]));
 		}
 		assert_true(2 * listed >= wanted);

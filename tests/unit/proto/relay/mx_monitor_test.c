@@ -44,9 +44,9 @@ static void the_lowest_preference_and_then_the_lowest_key_owns_a_domain(void **s
 	rig.world.mx_count = 0;
 	rig_add_mx_member(5, &paz);
 	rig_add_mx_member(10, &luz);
-	assert_true(mx_names_member(look_up(), paz.key));
+	assert_true(mx_points_to_member(look_up(), paz.key));
 	rig.world.mx[0].preference = 10;
-	assert_true(mx_names_member(look_up(), luz.key));
+	assert_true(mx_points_to_member(look_up(), luz.key));
 	assert_int_equal(rig.record.events[EVENT_MX_CHANGED], 1);
 }
 
@@ -72,9 +72,9 @@ static void a_mistyped_key_beside_the_right_one_does_not_take_the_domain(void **
 	rig.world.mx_count = 0;
 	rig_add_mx_member(10, &unknown);
 	rig_add_mx_member(10, &luz);
-	assert_true(mx_names_member(look_up(), luz.key));
+	assert_true(mx_points_to_member(look_up(), luz.key));
 	rig.world.mx[0].preference = 5; /* like a move to a member whose card has not arrived yet */
-	assert_true(mx_names_member(look_up(), unknown.key));
+	assert_true(mx_points_to_member(look_up(), unknown.key));
 }
 
 static void lists_the_hosts_that_senders_try_before_the_member(void **state)
@@ -113,11 +113,11 @@ static void a_failed_lookup_keeps_the_verdict_and_is_logged_once(void **state)
 	(void)state;
 	look_up();
 	rig.world.mx_status = MX_LOOKUP_NO_QUORUM;
-	assert_true(mx_names_member(look_up(), luz.key));
+	assert_true(mx_points_to_member(look_up(), luz.key));
 	assert_int_equal(look_up()->last_lookup, MX_LOOKUP_NO_QUORUM);
 	assert_int_equal(rig.record.events[EVENT_MX_LOOKUP_FAILED], 1);
 	rig.world.fails[JOB_MX_LOOKUP] = true;
-	assert_true(mx_names_member(look_up(), luz.key));
+	assert_true(mx_points_to_member(look_up(), luz.key));
 }
 
 static void polls_every_two_minutes_for_an_hour_and_then_hourly(void **state)
@@ -136,10 +136,10 @@ static void a_forged_answer_lasts_two_minutes(void **state)
 	rig_pass_hours(5);
 	rig_set_mx(&paz);
 	rig_pass_hours(1);
-	assert_true(mx_names_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), paz.key));
+	assert_true(mx_points_to_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), paz.key));
 	rig_set_mx(&luz);
 	rig_pass(2 * MINUTE_MS);
-	assert_true(mx_names_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), luz.key));
+	assert_true(mx_points_to_member(mx_monitor_get(&rig.core->mx_monitor, "luz.test"), luz.key));
 }
 
 static void a_refresh_during_a_lookup_causes_another(void **state)

@@ -158,7 +158,7 @@ static void finds_a_conflicting_claim_in_an_unsorted_file(void **state)
 
 	(void)state;
 	parse(MINIMAL "alert_to eva@a.example\n", "", domains, "");
-	assert_int_equal(error.code, CONFIG_ALERT_TO_OWN_DOMAIN);
+	assert_int_equal(error.code, CONFIG_ALERT_TO_LOCAL_DOMAIN);
 	parse(MINIMAL "pool a.example\n", "", domains, "");
 	assert_int_equal(error.code, CONFIG_POOL_IS_CLAIMED);
 	assert_string_equal(error.subject, "a.example");
