@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Dates backups, and tells the operator when a command makes them out of date.
+ * Records when the last backup was made and warns when a command makes it out of date.
  *
  * The date is the modification time of an empty file in the configuration directory, which `meshctl backup`
  * touches and then archives. Backups of version 1 don't have that file.

@@ -109,7 +109,7 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 	backup->scratch = scratch;
 	/*
 	 * Unpack into a subdirectory, so that `scratch` stays private: an archive can change the mode of the
-	 * directory that it is unpacked into, but not that of the parent.
+	 * directory that it is unpacked into, but not the parent's mode.
 	 */
 	struct path root = path_join(scratch.text, "root");
 

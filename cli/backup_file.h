@@ -40,5 +40,5 @@ const char *backup_file_root_remedy(const char *name);
 /* Undoes backup_file_unpack(), which can then be called again. */
 void backup_file_remove_unpacked(struct backup_file *backup);
 
-/* Removes the private directory, and frees the rest. */
+/* Removes the private directory and frees the rest. */
 void backup_file_close(struct backup_file *backup);

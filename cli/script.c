@@ -70,7 +70,7 @@ static void define_address(FILE *out, const char *name, const struct address *ad
 	define(out, name, text.text);
 }
 
-/* Defines the variable as the text in `list`, and frees the list. */
+/* Defines the variable as the text in `list` and frees the list. */
 static void define_list(FILE *out, const char *name, struct buffer *list)
 {
 	size_t length;

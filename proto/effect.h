@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Effects: the I/O that a core asks its driver to perform. The driver carries them out in order.
+ * Effects: I/O requests from the core, which meshd (or the simulator) carries out in order.
  */
 #pragma once
 

@@ -87,7 +87,7 @@
 	X(SIGN_ZONE, sign_zone)                                                                              \
 	/* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */                \
 	X(SOA_SERIAL, soa_serial)                                                                            \
-	/* `alert` -> nothing: tell the operator */                                                          \
+	/* `alert` -> nothing: alert the operator */                                                          \
 	X(ALERT, alert)                                                                                      \
 	/* `outage` -> nothing: notify a friend whose home is down (SPEC 8.14) */                            \
 	X(OUTAGE_NOTICE, outage_notice)                                                                      \
@@ -249,7 +249,7 @@ struct queue_result {
 	struct queue_stats *outbound;
 	unsigned outbound_count;
 	bool lacks_smarthost; /* only for JOB_HOME_QUEUE: the server is known not to use the smarthost port */
-	/* JOB_QUEUE only: when the queue was last found deleted (0 if never), and its last known contents. */
+	/* JOB_QUEUE only: when we last noticed the queue had been deleted (0: never), and what it held. */
 	int64_t lost_s;
 	struct queue_stats *lost;
 	unsigned lost_count;

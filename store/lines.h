@@ -30,7 +30,7 @@ struct lines lines_of(struct bytes text);
 /* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */
 bool lines_next(struct lines *lines, struct line *out);
 
-/* Removes the first line from `text`, and returns it without its line feed. */
+/* Removes the first line from `text` and returns it without its line feed. */
 struct bytes line_take(struct bytes *text);
 
 /* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character. */

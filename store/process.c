@@ -134,7 +134,7 @@ static void on_start_failed(uv_timer_t *timer)
 	finish(timer->data);
 }
 
-/* Creates the files in memory, and writes the input. Returns 0 or a libuv error. */
+/* Creates the files in memory and writes the input. Returns 0 or a libuv error. */
 static int create_files(struct process *process, const struct process_options *options)
 {
 	const struct bytes *input = &options->input;

@@ -35,7 +35,7 @@ static void find_field(struct bytes start, char out[FIELD_SIZE])
 	out[length] = '\0';
 }
 
-/* Decodes the "Q" encoding. Returns the length, which is at most that of `text`. */
+/* Decodes the "Q" encoding. Returns the length, which never exceeds the input length. */
 static size_t decode_q(const char *text, uint8_t *out)
 {
 	size_t length = 0;

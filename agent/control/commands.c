@@ -32,7 +32,7 @@ static json_t *failure(const char *code)
 	return json_pack("{s:{s:s}}", "error", "code", code);
 }
 
-/* Brings the health checks up to date, and returns what json.c needs to describe them. */
+/* Brings the health checks up to date and returns what json.c needs to describe them. */
 static struct instance fresh_instance(struct agent *agent, const struct call *call)
 {
 	core_refresh_health(agent->core, call->now);

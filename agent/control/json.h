@@ -13,7 +13,7 @@
 #include "proto/event.h"
 #include "store/config/config_files.h"
 
-/* What the agent adds to the core's view of this server. The pointers are borrowed. */
+/* Data that the agent adds to the core's view of this server. The pointers are borrowed. */
 struct instance {
 	const struct core *core;
 	const struct paths *paths;

@@ -45,7 +45,7 @@ struct connection {
 
 	struct relay_session session;
 	struct transaction *transaction; /* NULL before the first recipient */
-	int64_t paused_ms;               /* total time spent waiting for the relay, up to its last request */
+	int64_t paused_ms;               /* total idle time before the relay's latest request */
 	int64_t answered_ms;             /* monotonic time of our last reply */
 	struct bytes input, output;      /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
@@ -191,7 +191,7 @@ static bool is_over_spool_limit(const struct connection *connection)
 }
 
 /*
- * Returns true, and sets `connection->relay`, if the client's certificate is that of an admitted relay.
+ * Returns true and sets `connection->relay`, if the client's certificate belongs to an admitted relay.
  * Called after the handshake and again for each request, because the relay may have been blocked meanwhile.
  */
 static bool admit(struct connection *connection)

@@ -368,7 +368,7 @@ static bool prepare(struct service *service)
 }
 
 /*
- * Runs the daemon, and returns its exit status. Open connections are simply dropped at the end: their relays
+ * Runs the daemon and returns its exit status. Open connections are simply dropped at the end: their relays
  * still have the messages.
  */
 static int run(struct service *service)
@@ -408,7 +408,7 @@ static int usage(FILE *out)
 	return out == stdout ? EXIT_SUCCESS : EXIT_USAGE;
 }
 
-/* Runs --test-server, and returns the exit status. */
+/* Runs --test-server and returns the exit status. */
 static int test_server(struct ingress *ingress, const char *port_text, char *const *domains, unsigned count)
 {
 	char *end;

@@ -93,7 +93,7 @@ static bool has_usable_ds(const ldns_rr_list *records, const char *zone)
 	return false;
 }
 
-/* Asks the parent zone for the DS set, and records whether the delegation is signed. */
+/* Asks the parent zone for the DS set and records whether the delegation is signed. */
 static void find_ds(struct audit *audit)
 {
 	const char *dot = strchr(audit->zone.name, '.');

@@ -30,7 +30,7 @@ struct call {
 
 struct script_tool {
 	const char *name;
-	/* Fills in the result, and returns the exit status. */
+	/* Fills in the result and returns the exit status. */
 	int (*run)(const struct worker *worker, struct call *call);
 	struct schema request, result;
 };

@@ -10,5 +10,5 @@
 
 #include "store/config/config_files.h"
 
-/* Runs the job with this name, and returns the exit status. */
+/* Runs the job with this name and returns the exit status. */
 int worker_main(const struct paths *paths, const char *name);

@@ -278,7 +278,7 @@ static void on_written(uv_write_t *write, int status)
 }
 
 /*
- * Starts writing `data`, and returns true if the write request now owns it. Otherwise fails the connection,
+ * Starts writing `data` and returns true if the write request now owns it. Otherwise fails the connection,
  * because the peer would miss these bytes.
  */
 static bool start_write(struct connection *connection, uint8_t *data, size_t length)

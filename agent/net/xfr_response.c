@@ -14,7 +14,7 @@ static void add_copy(ldns_pkt *message, ldns_pkt_section section, const ldns_rr 
 	MEMORY(ldns_pkt_push_rr(message, section, ldns_rr_clone(record)));
 }
 
-/* Appends `message` to `out`, and frees it. */
+/* Appends `message` to `out` and frees it. */
 static void put_message(struct buffer *out, ldns_pkt *message, bool is_tcp)
 {
 	uint8_t *wire = NULL;

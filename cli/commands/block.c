@@ -115,7 +115,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	strftime(date, sizeof date, "%Y-%m-%d", gmtime(&now));
 	snprintf(entry, sizeof entry, "%s %s %s", key_text(key).text, name, date);
 	edit_line(edit, FILE_BLOCKED, 0, key_text(key).text, entry);
-	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL); /* also that of a former friend */
+	edit_line(edit, FILE_FRIENDS, 1, key_text(key).text, NULL); /* current or former friend */
 	if ((friend != NULL ? friend_removal_save(edit, friend, NULL) : edit_save(edit)) != EXIT_OK ||
 	        vpn_remove_peer(edit->cli, &edit->config, key) != EXIT_OK)
 		return EXIT_FAILED;

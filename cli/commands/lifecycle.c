@@ -225,7 +225,7 @@ static bool is_in_a_static_mx(const struct cli *cli, const struct config *config
 	return is_listed;
 }
 
-/* Turns relaying off, and prints the steps that are still to be done. Can be repeated at any time. */
+/* Turns relaying off and prints the steps that are still to be done. Can be repeated at any time. */
 enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;

@@ -65,7 +65,7 @@ enum exit_status query_fetch(
 	return EXIT_FAILED;
 }
 
-/* Sends `command` with the arguments as they are, and prints the answer. */
+/* Sends `command` with the arguments as they are and prints the answer. */
 static enum exit_status query(const struct cli *cli, const char *command, render_fn *render)
 {
 	json_t *view;

@@ -28,7 +28,7 @@ struct trace {
 	time_t since;
 	json_t *messages;
 	json_t *unanswered; /* the relays that did not list their queue, and why */
-	bool is_truncated;  /* older messages were left out */
+	bool is_truncated;  /* older messages were omitted */
 };
 
 /*
@@ -128,7 +128,7 @@ static void on_quarantined(void *context, struct quarantine_envelope envelope, b
 	}
 }
 
-/* Removes from `list` an earlier deferral of the same message, and returns its number of attempts, or 0. */
+/* Removes from `list` an earlier deferral of the same message and returns its number of attempts, or 0. */
 static long long take_earlier_attempts(json_t *list, const json_t *message)
 {
 	static const char *const names[] = {"state", "sender", "recipient", "relay_key", "size"};

@@ -81,7 +81,7 @@ void print_cell(FILE *out, const char *text, int columns);
 /* Returns the STYLE_ color (output.h) for a server, domain or stage state. Unknown states are yellow. */
 const char *state_style(const char *state);
 
-/* Returns "OK", "untested" or "failing", translated, for an evidence state. Other states are unchanged. */
+/* Returns the translated label for a test result ("OK", "untested" or "failing"), or else `state`. */
 const char *evidence_word(const char *state);
 
 /* Maps a JSON code to a message. Tables of these end with a NULL code. */

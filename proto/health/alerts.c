@@ -275,7 +275,7 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 	}
 }
 
-/* Returns true if the fault behind `alert` has ended. */
+/* Returns true if the problem behind `alert` has ended. */
 static bool is_resolved(
         const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {

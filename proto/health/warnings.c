@@ -537,7 +537,7 @@ static void drop_explained(struct warning_scan *scan)
 	scan->count = count;
 }
 
-/* Replaces the warnings with the list of `scan`, taking ownership of it, and logs the differences. */
+/* Replaces the warnings with the list in `scan`, taking ownership of it, and logs the differences. */
 static void replace(struct warnings *warnings, struct context *ctx, struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < warnings->count; i++) {

@@ -12,7 +12,7 @@
 
 enum { CHUNK_SIZE = 4096, UP_WINDOWS_MAX = 2 };
 
-_Static_assert((int)RESCUE_DIGEST_SIZE == (int)SORTED_KEY_SIZE, "marks are sorted with by_key()");
+_Static_assert((int)RESCUE_DIGEST_SIZE == (int)SORTED_KEY_SIZE, "digests are sorted with by_key()");
 
 /* Never change this text: rescue_server_has_deferred() matches it in the relays' queue reports. */
 #define DEFERRAL "451 4.3.2 Kept in the queue during meshctl rescue"

@@ -51,7 +51,7 @@ struct audited_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
 	uint16_t preference;              /* lowest preference that any name server returned */
 	enum mx_host_status status;
-	bool is_member_alias; /* a CNAME of a member's name, which proves no ownership (SPEC 8.2) */
+	bool is_member_alias; /* a CNAME to a member's name; does not prove ownership (SPEC 8.2) */
 	bool has_other_ipv4;  /* it has a public IPv4 address that is not our server's */
 	struct reason reason; /* its reply, or why there is none */
 	struct address addresses[AUDIT_ADDRESSES_MAX]; /* complete only if MX_HOST_STATIC */

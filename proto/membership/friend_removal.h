@@ -28,7 +28,7 @@ struct friend_removal {
 	bool was_removed;            /* our operator removed the friend, and may have re-added it */
 	bool was_its_relay;          /* we relayed for the peer, so it expects our FAREWELL */
 	bool has_received_farewell;  /* the peer holds no mail for us and will queue no more */
-	bool has_sent_farewell;      /* we hold no mail for the peer and have told it so */
+	bool has_sent_farewell;      /* we hold no mail for the peer and have sent it FAREWELL */
 	int64_t farewell_arrival_ms; /* monotonic: when our FAREWELL should have arrived; not persisted */
 
 	struct friend_removal_refs {

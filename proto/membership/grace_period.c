@@ -56,7 +56,7 @@ static void persist_tenure(struct context *ctx, const struct member *member)
 	buffer_fini(&value);
 }
 
-/* Sets and persists the tenure of `member`. Zeroes delete it. */
+/* Sets and persists when `member` gained and lost admission. Zeroes delete the record. */
 static void set_tenure(struct context *ctx, struct member *member, int64_t admitted_s, int64_t lost_s)
 {
 	if (member->admitted_s == admitted_s && member->lost_s == lost_s)

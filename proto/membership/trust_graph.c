@@ -234,7 +234,7 @@ static void reset_entries(struct members *members)
 	}
 }
 
-/* Starts or stops gossip for each member whose admission changed, and logs the change if `is_logged`. */
+/* Starts or stops gossip for each member whose admission changed and logs the change if `is_logged`. */
 static void apply_admission_changes(struct walk *walk, bool is_logged)
 {
 	struct members *members = walk->members;
@@ -428,8 +428,8 @@ const struct member *trust_graph_only_link(const struct members *members, struct
 	if (publishers.length == 0 || is_listed(publishers, members->self))
 		return NULL;
 	/*
-	 * A friend that is the sole link lies on every path, and a shortest path contains only one friend,
-	 * its first hop. So only that friend needs to be tested.
+	 * A friend that is the only link lies on every path, and a shortest path contains only one friend,
+	 * its first hop, so we only need to test that friend.
 	 */
 	friend = find_first_hop(members, publishers, NULL);
 	if (friend == NULL || find_first_hop(members, publishers, friend) != NULL)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Schedules probes of the configured exits, and checks of each local domain's SPF record against their
+ * Schedules probes of the configured exits and checks of each local domain's SPF record against their
  * addresses. The scheduler stores the results and health/outbound.h evaluates them.
  *
  * A former exit's address is remembered until no SPF record lists it, because the next user of that address

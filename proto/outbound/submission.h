@@ -75,7 +75,7 @@ size_t submission_feed(
 void submission_tls_ready(struct submission *session);
 
 /*
- * Completes any other request with a `code` from exit_reply_code(), and sets `smtp.output`. The reply quotes
+ * Completes any other request with a `code` from exit_reply_code() and sets `smtp.output`. The reply quotes
  * `reason` and attributes it to `exit_name`, which is "" if there is no exit.
  */
 void submission_answer(

@@ -69,7 +69,7 @@ enum result noise_write(
         struct noise_handshake *handshake, struct bytes payload, uint8_t *out, size_t *length);
 
 /*
- * Reads the next message, and writes its payload to `out`, which must be as large as the message. Returns
+ * Reads the next message and writes its payload to `out`, which must be as large as the message. Returns
  * RESULT_OK, RESULT_TRUNCATED, RESULT_BAD_KEY or RESULT_DECRYPT.
  */
 enum result noise_read(struct noise_handshake *handshake, struct bytes message, uint8_t *out, size_t *length);

@@ -168,7 +168,7 @@ static void handshake_complete(struct session *session)
 	handshake_drop(session);
 }
 
-/* Reads one handshake message, and writes the reply if there is one. The payload of the first is ignored. */
+/* Reads one handshake message and writes the reply if there is one. The payload of the first is ignored. */
 static enum result handshake_read(
         struct session *session, const struct identity *identity, const uint8_t *frame, size_t length)
 {

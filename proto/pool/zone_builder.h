@@ -14,7 +14,7 @@
  *   *.POOL                    TLSA     our keys, so that no signed denial of a TLSA record exists, which
  *                                      could be replayed to turn DANE off for a member
  *
- * Every RRset has a bound (zone_record.h). What lies under a member's name depends only on that member, its
+ * Every RRset has a bound (zone_record.h). Records under a member's name depend only on that member, its
  * relays and its exits. A record whose name would be too long is omitted.
  *
  * No state, no I/O. Aborts when out of memory.
@@ -34,7 +34,7 @@ struct zone_view {
 	const struct dnssec_monitor *dnssec;
 };
 
-/* Writes one verdict for each relay of `member` (SPEC 10.3), and returns their number. */
+/* Writes one verdict for each relay of `member` (SPEC 10.3) and returns the count. */
 unsigned zone_relays(const struct zone_view *view, const struct member *member,
         struct relay_verdict verdicts[CARD_SELECTED_MAX]);
 

@@ -12,9 +12,9 @@ enum {
 	ZONE_TTL_S = 60, /* TTL of every record */
 
 	/*
-	 * A name server serves its copy for ZONE_EXPIRE_S after it last heard from meshd. The signatures must
-	 * last longer: resolvers skip a dead server, but not all of them skip one with expired signatures.
-	 * The lifetime below leaves one day to spare.
+	 * A name server serves its copy for ZONE_EXPIRE_S after its last refresh from meshd. The signatures
+	 * must last longer: resolvers skip a dead server, but not all of them skip one with expired
+	 * signatures. The lifetime below leaves one day to spare.
 	 */
 	ZONE_DAY_S = 24 * 3600,
 	ZONE_EXPIRE_S = 28 * ZONE_DAY_S,

@@ -100,7 +100,7 @@ int64_t home_monitor_deadline(const struct home_monitor *monitor)
 	return deadline_ms;
 }
 
-/* Recomputes `is_failing`, and logs when the home starts or stops failing. */
+/* Recomputes `is_failing` and logs when the home starts or stops failing. */
 static void update_failing(struct home_monitor *monitor, struct context *ctx, struct home_state *home)
 {
 	static const char *const causes[HOME_STATUSES] = {[HOME_TEMPFAIL] = "deferred",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Local recipients: lists the mailboxes of our own domains periodically, and sends the lists to our relays
+ * Local recipients: lists the mailboxes of local domains periodically, and sends the lists to our relays
  * (RECIPIENTS, SPEC 8.10). They then know which recipients to accept while our home is down. recipient_maps.c
  * is the relays' side.
  *

@@ -93,7 +93,7 @@ void queue_listings_on_result(struct queue_listings *listings, struct context *c
 	struct message answer = {.has_failed = result->error != JOB_OK, .total = listing->total};
 
 	entries = allocate(listing->count + 1, sizeof *entries);
-	/* The driver was asked for these domains only, but a route may have changed its owner since. */
+	/* The driver was asked for these domains only, but a route may have changed owner since then. */
 	for (unsigned i = 0; i < listing->count; i++) {
 		if (belongs_to(routes, &listing->list[i], request->member))
 			entries[answer.count++] = listing->list[i];

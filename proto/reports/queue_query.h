@@ -13,7 +13,7 @@
 #include "proto/ingress/relay_roster.h"
 #include "proto/reports/queue_listing.h"
 
-enum { QUEUE_QUERIES_MAX = 4 }; /* a further query replaces the oldest */
+enum { QUEUE_QUERIES_MAX = 4 }; /* when full, a new query replaces the oldest */
 
 enum answer_state {
 	ANSWER_PENDING,

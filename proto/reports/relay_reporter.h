@@ -4,7 +4,7 @@
  * domains are not accepted and why (ACCEPT_STATUS), and how much of its mail is
  * queued here (QUEUE) or lost (QUEUE_LOSS, SPEC 6.2). relay_status.c is the receiving side.
  *
- * Its whole state is a struct feeds; feeds_deadline() says when it next has work.
+ * Its whole state is a struct feeds; feeds_deadline() returns when it next has work.
  *
  * Effects: EFFECT_SEND. No I/O, clock or global state.
  */

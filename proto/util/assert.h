@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The two ways in which the core ends the process. Both are enabled in release builds.
+ * Fatal errors: failed invariants and out of memory. Both are enabled in release builds.
  *
  * Exiting is safe at any point: files are replaced atomically, and the service manager restarts meshd.
  */

@@ -38,7 +38,7 @@ enum result {
 /* Returns the code's name as a value for a log field, such as "bad-signature". Static storage. */
 const char *result_name(enum result result);
 
-/* Evaluates an expression, and returns its result from the calling function unless it is RESULT_OK. */
+/* Evaluates an expression and returns its result from the calling function unless it is RESULT_OK. */
 #define TRY(...)                                                                                             \
 	do {                                                                                                 \
 		enum result tried = (__VA_ARGS__);                                                           \

@@ -43,7 +43,7 @@ struct canary_line {
 struct canary_line canary_line_of(const uint8_t token[CANARY_TOKEN_SIZE]);
 
 /*
- * Finds the first line of `message` in the format of canary_line_of(), and sets `token`. `message` may hold
+ * Finds the first line of `message` in the format of canary_line_of() and sets `token`. `message` may hold
  * any bytes. Returns false if there is no such line.
  */
 bool canary_find_token(struct bytes message, uint8_t token[CANARY_TOKEN_SIZE]);

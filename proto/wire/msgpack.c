@@ -154,7 +154,7 @@ static struct header read_header(struct reader *reader)
 	return (struct header){0};
 }
 
-/* Reads a header of this type, and returns its length or count; 0 on error. */
+/* Reads a header of this type and returns its length or count; 0 on error. */
 static size_t read_length(struct reader *reader, enum type type, size_t min, size_t max)
 {
 	struct header header = read_header(reader);

@@ -122,7 +122,7 @@ struct schema {
 uint64_t field_get_number(const struct field *field, const void *record);
 void field_set_number(const struct field *field, void *record, uint64_t number);
 
-/* Return the number of entries of a FIELD_ARRAY or FIELD_LIST of `record`, and one of these entries. */
+/* Accessors for a FIELD_ARRAY or FIELD_LIST in `record`: its length, and an entry by index. */
 unsigned field_get_count(const struct field *field, const void *record);
 void *field_get_entry(const struct field *field, const void *record, unsigned index);
 

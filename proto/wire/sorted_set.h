@@ -42,7 +42,7 @@ bool domains_are_valid(struct bytes domains);
 /* Returns true if `name` is one of the domains. Takes logarithmic time. */
 bool domains_contain(struct bytes domains, const char *name);
 
-/* Removes the first domain from `*domains`, and sets `name` to a view of it. Returns false if none is left.
+/* Removes the first domain from `*domains` and sets `name` to a view of it. Returns false if none is left.
  */
 bool domains_next(struct bytes *domains, struct bytes *name);
 

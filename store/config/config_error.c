@@ -42,7 +42,7 @@ static const char *const key_errors[KEY_ERROR_COUNT] = {
         [KEY_BAD_CHECKSUM] = N_("its checksum is wrong. Copy it again"),
 };
 
-/* Translates an entry of one of these tables. `index` may come from JSON, so it is checked. */
+/* Returns table[index], translated, or "" if there is no such entry (`index` may come from JSON). */
 static const char *look_up(const char *const *table, unsigned count, unsigned index)
 {
 	return index < count && table[index] != NULL ? gettext(table[index]) : "";

@@ -16,7 +16,7 @@
 #include "store/config/config_error.h"
 
 /*
- * Parses the contents of the four files. A NULL text counts as empty, except that of meshd.conf.
+ * Parses the contents of the four files. A NULL text counts as empty, except for meshd.conf.
  * Returns RESULT_OK, or RESULT_BAD_CONFIG with the first error. Call config_fini() in either case.
  */
 enum result config_parse(

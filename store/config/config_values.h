@@ -41,7 +41,7 @@ bool reject(struct parser *p, enum config_error_code code, const char *subject);
 bool reject_pair(struct parser *p, enum config_error_code code, const char *subject, const char *other);
 bool reject_detail(struct parser *p, enum config_error_code code, const char *subject, int detail);
 
-/* Returns true, and sets `*out`, if `text` is a decimal number from `min` to `max`. Stores no error. */
+/* Returns true and sets `*out`, if `text` is a decimal number from `min` to `max`. Stores no error. */
 bool is_number(const char *text, uint64_t min, uint64_t max, uint64_t *out);
 
 /* Parses a port from 1 to 65535. */

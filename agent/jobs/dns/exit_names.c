@@ -11,7 +11,7 @@
 
 enum { LOOKUPS_TIMEOUT_MS = 20000 };
 
-/* Returns EXIT_NAMES_OK if `name` resolves to us, EXIT_NAMES_UNTESTED if the lookup fails, else `fault`. */
+/* Returns EXIT_NAMES_OK if `name` resolves to us, `on_mismatch` if not, or EXIT_NAMES_UNTESTED on error. */
 static enum exit_names test_name(struct dns_client client, const char *name, enum exit_names on_mismatch)
 {
 	struct dns_server host;

@@ -99,7 +99,7 @@ void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_
 }
 
 /*
- * Asks `authority` for the addresses of `name`, and adds them to `server`. Returns false if it does not
+ * Asks `authority` for the addresses of `name` and adds them to `server`. Returns false if it does not
  * answer with authority. If `name` is an alias, sets `target` instead.
  */
 static bool query_addresses(struct dns_client *client, const struct address *authority, const char *name,

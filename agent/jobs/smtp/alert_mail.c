@@ -34,8 +34,8 @@ enum {
 	STATUS_TIMEOUT_MS = 10000,
 	LOOKUP_TIMEOUT_MS = 5000,
 	SESSION_TIMEOUT_MS = 20000,
-	FALLBACK_RESERVE_MS = 15000,
-	POSTMASTER_MS = 10000, /* reserved for the postmaster's copy of an alert */
+	FALLBACK_RESERVE_MS = 15000, /* reserved for the next delivery method if one times out */
+	POSTMASTER_MS = 10000,       /* reserved for the postmaster's copy of an alert */
 	COMMAND_TIMEOUT_MS = 20000,
 	MESHCTL_ARGUMENTS_MAX = 32, /* limits how many subjects an alert describes */
 	MESSAGE_ID_BYTES = 12,
