@@ -24,7 +24,7 @@
 enum {
 	MESHD_PORT = 10655,
 	IO_TIMEOUT_S = 600,
-	INVENTED_MAX = 150, /* they get the public addresses from 203.0.113.100 on, which no machine has */
+	INVENTED_MAX = 150, /* their public addresses start at 203.0.113.100, an unused range */
 	INVENTED_FIRST_HOST = 100,
 	SELECTED_COUNT = 2, /* invented relays that the hostile member selects for itself */
 	RESEND_INTERVAL_S = 2,
@@ -126,7 +126,7 @@ static void sign_documents(struct actor *actor, struct card *card)
 		errx(1, "cannot sign");
 }
 
-/* Signs cards in which the real member and each invented one are friends, and the latter serve the former. */
+/* Signs cards that make every invented member a friend and relay of the real one. */
 static void invent_members(unsigned count, const struct address *vpn_address)
 {
 	uint8_t friends[1 + INVENTED_MAX][KEY_SIZE], selected[SELECTED_COUNT][KEY16_SIZE];
@@ -176,7 +176,7 @@ static void serve_want(struct bytes list)
 	}
 }
 
-/* Offers all cards and beacons again and again, since the other side accepts only so many at a time. */
+/* Keeps resending all cards and beacons, because the peer rate-limits them. */
 static _Noreturn void gossip_invented_members(void)
 {
 	struct have_entry entries[1 + INVENTED_MAX];

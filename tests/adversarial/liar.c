@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A meshd that lies in what it signs. The linker's --wrap routes its cards and beacons through this file.
+ * A meshd that signs false cards and beacons, intercepted with the linker's --wrap.
  *
- * Its card names every member that it has heard of as a friend, and some invented keys too. It claims to
- * serve them all, and to own all their domains. Its beacon says that its MTA is up, and that it reaches no
- * real relay.
+ * Its card lists every member it has seen, plus some invented keys, as friends. It claims to relay for all
+ * those members and to own their domains. Its beacon reports its MTA as up and every real relay as
+ * unreachable.
  */
 #include <sodium.h>
 #include <stdlib.h>
@@ -15,7 +15,9 @@
 
 enum { SEEN_MAX = 64, INVENTED_COUNT = 40, DOMAINS_MAX = 64 };
 
-/* What other members' cards have shown, sorted. Each array has a spare element for the next one. */
+/*
+ * Sorted keys and domains collected from other members' cards. Each array has one spare slot for insertion.
+ */
 static uint8_t seen_keys[SEEN_MAX + 1][KEY_SIZE];
 static char seen_domains[DOMAINS_MAX + 1][DOMAIN_LENGTH_MAX + 1];
 static unsigned seen_key_count, seen_domain_count;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * large-community FILE MEMBERS: writes the state DB of a member that has known a large community.
+ * large-community FILE MEMBERS: writes a state DB for a member of a large community.
  *
- * One member in twenty is its friend, and serves up to 19 friends of its own, who have selected it.
- * Prints the lines for the member's `friends` file.
+ * One member in twenty is a direct friend and relays for up to 19 others. Prints the matching `friends` file.
  */
 #include <err.h>
 #include <sodium.h>
@@ -25,7 +24,7 @@ static int compare_keys(const void *a, const void *b)
 	return memcmp(a, b, KEY_SIZE);
 }
 
-/* Completes `card` with key, seq and a VPN address of its own, signs it, and saves it. */
+/* Fills in the key, seq and a unique VPN address, then signs and saves `card`. */
 static void save_card(struct state_db *db, const struct key_pair *author, struct card *card)
 {
 	static unsigned count;

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fuzzes a whole core. Other parties' bytes go in by a friend's session, the results of jobs, the control
- * socket and the state DB. All that comes out is read back, and must be well-formed: messages, the requests
- * of jobs, the zone, the log, and the answers of the control socket.
+ * Fuzzes a complete core through a friend's session, job results, the control socket and the state DB. All
+ * output (messages, job requests, the zone, log lines and control responses) must be well-formed.
  *
- * The core is luz, a relay and a publisher with the domain luz.test. Her friends are ana, who is connected,
- * and rosa. A key is 32 times the initial of the name. The simulator's stand-ins replace libsodium's slow
- * functions. Each section of the input is a step, whose kind is its first byte; see steps[].
+ * The core is luz, a relay and publisher with the domain luz.test. Its friends are ana (connected) and rosa.
+ * Each key is the name's initial repeated 32 times, and crypto is stubbed as in the simulator. Each input
+ * section is one step, selected by its first byte; see steps[].
  */
 #include <sodium.h>
 #include <stdlib.h>
@@ -22,7 +21,7 @@
 
 enum {
 	STEPS_MAX = 40,
-	STEP_MS = 100, /* longer than the core collects messages */
+	STEP_MS = 100, /* longer than the core's message batching delay */
 	WAIT_MAX_S = 60 * 24 * 3600,
 	PENDING_MAX = 64,
 	STORED_MAX = 32,
@@ -46,10 +45,10 @@ struct scenario {
 	} pending[PENDING_MAX];
 	struct effect stored[STORED_MAX]; /* the state DB: the last EFFECT_PERSIST of each name */
 	unsigned stored_count;
-	uint8_t token[CANARY_TOKEN_SIZE]; /* of the core's last canary, which no fuzzer could guess */
+	uint8_t token[CANARY_TOKEN_SIZE]; /* the last canary's token, which a fuzzer cannot guess */
 };
 
-/* --- What comes out of the core --- */
+/* --- Checking the core's output --- */
 
 static void on_job(struct scenario *scenario, const struct effect *effect)
 {
@@ -70,7 +69,7 @@ static void on_job(struct scenario *scenario, const struct effect *effect)
 	}
 }
 
-/* Nothing that a member sends may make us send what another member would reject. */
+/* No input from a peer may cause the core to send a malformed message. */
 static void on_message(struct bytes bytes)
 {
 	struct message message;
@@ -108,7 +107,7 @@ static void on_log(const struct effect *effect)
 	INVARIANT(fuzz_is_printable(line, ""));
 }
 
-/* Takes the data of `effect`. */
+/* Saves an EFFECT_PERSIST, taking ownership of its data. */
 static void store(struct scenario *scenario, struct effect *effect)
 {
 	unsigned index = 0;
@@ -148,7 +147,7 @@ static void carry_out_effects(struct scenario *scenario)
 	}
 }
 
-/* Takes `request`. The response has no control character, escaped or not, and nothing beyond ASCII. */
+/* Runs and frees `request`. The response must be ASCII with no control characters, even escaped. */
 static bool execute(struct scenario *scenario, json_t *request)
 {
 	json_t *response = control_execute(&scenario->agent, scenario->now, request);
@@ -182,7 +181,7 @@ static void flush_session(struct scenario *scenario)
 	}
 }
 
-/* Sends a message; before that the friend dials, if the core has closed the session. */
+/* Sends a message from the friend, reconnecting first if the core closed the session. */
 static void send_bytes(struct scenario *scenario, struct bytes message)
 {
 	static const uint8_t ephemeral[KEY_SIZE] = {2};
@@ -199,7 +198,7 @@ static void send_bytes(struct scenario *scenario, struct bytes message)
 	flush_session(scenario);
 }
 
-/* Signs `document` in place for the author that it names. The stand-in for Ed25519 needs no secret. */
+/* Signs `document` in place as its stated author. The Ed25519 stub needs no secret key. */
 static void forge_signature(const char *context, struct bytes document)
 {
 	struct bytes body = fuzz_take(&document, document.length - SIGNATURE_SIZE);
@@ -234,7 +233,7 @@ static void step_message(struct scenario *scenario, struct bytes input)
 	free(unconst(copy.data));
 }
 
-/* Answers all pending jobs of the type that the first line of `input` names. */
+/* Completes all pending jobs of the type given on the first line of `input`. */
 static void answer_jobs(struct scenario *scenario, struct bytes input, bool has_failed)
 {
 	char *name = fuzz_string(fuzz_take_line(&input));
@@ -357,13 +356,13 @@ static const struct {
 	char key;
 	void (*run)(struct scenario *scenario, struct bytes input);
 } steps[] = {
-        {'m', step_message}, /* from ana. A document gets a valid signature, a token "$..." the real one */
+        {'m', step_message}, /* a message from ana; documents get a valid signature */
         {'j', step_result},  /* a job's name, a newline, its output */
-        {'f', step_failure}, /* a job's name, a newline, why it has failed */
-        {'c', step_control}, /* a request at the control socket */
+        {'f', step_failure}, /* a job's name, a newline, the failure reason */
+        {'c', step_control}, /* a control socket request */
         {'w', step_wait},    /* seconds */
         {'s', step_store},   /* a name, a newline, a value for the state DB */
-        {'d', step_damage},  /* to the state DB; three bytes each: entry, offset, new value */
+        {'d', step_damage},  /* corrupts the state DB; byte triples of entry, offset, value */
         {'r', step_restart}, /* "a": with public_address auto */
 };
 

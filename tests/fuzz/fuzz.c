@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* --- In place of proto/util/assert.c: libFuzzer saves the input only after a signal --- */
+/* --- Replacements for proto/util/assert.c, since libFuzzer needs a signal to save the input --- */
 
 void invariant_failed(const char *condition, const char *file, int line)
 {
@@ -19,7 +19,7 @@ void out_of_memory(const char *file, int line)
 	invariant_failed("MEMORY()", file, line);
 }
 
-/* --- Randomness that is the same for each input --- */
+/* --- Deterministic randomness, reset for each input --- */
 
 static uint32_t random_state;
 
@@ -98,7 +98,7 @@ char *fuzz_string(struct bytes text)
 	return array_copy(text.data, text.length, 1);
 }
 
-/* --- The output. Coverage of the checks would only slow the fuzzer down and mislead it --- */
+/* --- Output checks. Coverage feedback from these would only slow and mislead the fuzzer. --- */
 
 #ifdef __clang__
 __attribute__((no_sanitize("coverage")))

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What all fuzz targets share. There is one target for each side from which foreign bytes come:
+ * Helpers shared by the fuzz targets. There is one target per source of untrusted input:
  *
- *   peer_fuzz.c     other members: documents, the handshake, frames, messages, the ingress, the milter;
- *                   the stand-in of meshctl rescue; and the clients of the smarthost port
- *   core_fuzz.c     all inputs of a whole core, in any order: messages, jobs, control socket, state DB
- *   server_fuzz.c   name servers, resolvers, the SMTP servers that jobs probe, clients of the hidden primary
- *   local_fuzz.c    this machine: workers, drivers, files, meshd's answers to meshctl, browsers, pasted text
+ *   peer_fuzz.c    documents, handshakes, frames and messages from other members; the ingress, milter,
+ *                  rescue server and smarthost port
+ *   core_fuzz.c    all core inputs, in any order: messages, jobs, control socket, state DB
+ *   server_fuzz.c  name servers, resolvers, probed SMTP servers, clients of the hidden primary
+ *   local_fuzz.c   workers, drivers, files, meshd's responses to meshctl, browsers, pasted text
  *
- * Each has a table of parsers. The first byte of an input is the key of one, and the rest goes to it. A
- * parser that needs several texts takes them as sections, which "~~" separates. corpus/NAME/ has the saved
- * inputs; dev/fuzz looks for more.
+ * Each target has a table of parsers. The first input byte selects a parser, which receives the rest. Parsers
+ * that need several inputs split them into sections at "~~". The saved inputs are in corpus/NAME/, and
+ * dev/fuzz searches for more.
  *
  * Not fuzzed, because we don't parse them:
- *   - TLS and certificates (OpenSSL), and the chain of trust of DNSSEC (libunbound);
- *   - the LMDB file, which a child process reads (store/state_db.h). Its values are fuzzed;
- *   - a backup (tar). The key and the configuration in it are fuzzed;
- *   - netlink: only the kernel answers, and we read one field of a struct of fixed size.
- * tests/mta/test_mutated_output.py does the same for the awk and jq programs that read an MTA's output.
+ *   - TLS and certificates (OpenSSL), and the DNSSEC chain of trust (libunbound);
+ *   - the LMDB file, which a child process reads (store/state_db.h), although its values are fuzzed;
+ *   - backup archives (tar), although the key and configuration are fuzzed;
+ *   - netlink replies, which come from the kernel and have a fixed size.
+ * tests/mta/test_mutated_output.py fuzzes the awk and jq programs that parse MTA output.
  */
 #pragma once
 
@@ -35,10 +35,10 @@ struct fuzz_parser {
 /* Each target defines this. It ends with an entry whose `run` is NULL. */
 extern const struct fuzz_parser fuzz_parsers[];
 
-/* The entry point of libFuzzer, and of replay.c. */
+/* The entry point called by libFuzzer and replay.c. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Each of these removes the start of `input`, with what ends it, and returns it. */
+/* These consume `input` through the next delimiter and return the part before it. */
 struct bytes fuzz_take_until(struct bytes *input, const char *end);
 struct bytes fuzz_take_section(struct bytes *input);
 struct bytes fuzz_take_line(struct bytes *input);
@@ -52,9 +52,9 @@ uint8_t fuzz_take_byte(struct bytes *input);
 /* Returns `text` as a string that the caller frees. */
 char *fuzz_string(struct bytes text);
 
-/* Returns true if `text` has only printable ASCII, and the characters of `also`. */
+/* Returns true if `text` contains only printable ASCII and characters in `also`. */
 bool fuzz_is_printable(const char *text, const char *also);
 
-/* Collects all that is written to stdout and stderr. The second returns it, as a string to free. */
+/* Captures stdout and stderr. fuzz_capture_end() returns the output, which the caller frees. */
 void fuzz_capture_begin(void);
 char *fuzz_capture_end(void);

@@ -15,17 +15,17 @@ static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {
         .domains = &claimed, .domain_count = 1, .pools = {{"mx.libre.test"}}, .pool_count = 1};
 
-/* What agent/ingress/transaction.c keeps, and the server's side. */
+/* Mirrors the state in agent/ingress/transaction.c, plus a scripted mail server. */
 struct transaction {
 	struct mailbox accepted[RECIPIENTS_MAX];
 	unsigned accepted_count;
 	struct exchange exchange;
 	bool is_connected, is_verified;
-	struct bytes replies; /* that are still to come */
+	struct bytes replies; /* not yet consumed */
 	bool needs_tls;
 };
 
-/* A command to the server is one line without control characters, and routes nothing elsewhere. */
+/* A command must be a single line with no control characters or source routing. */
 static void check_command(const char *line)
 {
 	static const char rcpt[] = "RCPT TO:<", end[] = "@luz.test>\r\n";
@@ -49,8 +49,9 @@ static void check_command(const char *line)
 	}
 }
 
-/* Runs one exchange. Where TLS is needed, nothing of the envelope is sent before it, and no earlier reply
- * counts. */
+/*
+ * Runs one exchange. If TLS is mandatory, no envelope command may be sent and no reply used before it starts.
+ */
 static struct exchange_result ask_server(struct transaction *transaction, const struct exchange_plan *plan)
 {
 	struct exchange *exchange = &transaction->exchange;
@@ -71,14 +72,14 @@ static struct exchange_result ask_server(struct transaction *transaction, const 
 			check_command(exchange->line);
 		INVARIANT(transaction->is_verified ||
 		          (exchange->result.step < STEP_MAIL && exchange->result.code == 0));
-		/* The message goes to exactly those recipients whom the relay was told 250. */
+		/* The message must go to exactly the recipients that were accepted with 250. */
 		INVARIANT(action != ACTION_SEND_MESSAGE ||
 		          (plan->has_message && exchange->recipient_count == plan->accepted_count));
 		if (action == ACTION_DONE || transaction->replies.length == 0)
 			break;
 		action = exchange_feed(exchange, fuzz_take(&transaction->replies, 1));
 	}
-	/* After a NUL the server has closed the connection. */
+	/* A NUL in the script means that the server closes the connection. */
 	transaction->is_connected = action == ACTION_DONE && exchange_can_continue(exchange);
 	if (transaction->replies.length > 0 && transaction->replies.data[0] == '\0')
 		transaction->is_connected = fuzz_take_byte(&transaction->replies);
@@ -132,7 +133,7 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	          strncmp(session->smtp.output, "421", strlen("421")) != 0);
 }
 
-/* Encoded again, a message has CR and LF only in pairs, and decodes to all of itself: it cannot end early. */
+/* A re-encoded message must have no bare CR or LF and must decode in full, ruling out SMTP smuggling. */
 static void check_message(struct bytes spooled)
 {
 	uint8_t *stream = allocate(2 * spooled.length + sizeof ".\r\n", 1);

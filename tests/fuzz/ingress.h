@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs the SMTP machines of the ingress between a relay and the home's server, as agent/ingress/ does.
+ * Drives the ingress SMTP state machines between a relay and the mail server, as agent/ingress/ does.
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
-/* Sections: what the relay sends; the server's replies, one connection after the other; anything, if it needs
- * TLS. */
+/*
+ * Sections: the relay's commands; the mail server's replies, across all connections; and a third section
+ * that, if not empty, makes TLS mandatory.
+ */
 void fuzz_ingress(struct bytes input);
 
-/* Sections: the attributes of XFORWARD, sender, recipient's local part, message. All else is in order. */
+/* Sections: XFORWARD attributes, sender, recipient local part, message. The rest of the session is valid. */
 void fuzz_envelope(struct bytes input);

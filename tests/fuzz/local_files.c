@@ -100,7 +100,7 @@ static const char *const hostile_values[] = {
         "\"a" TEN_TIMES(TEN_TIMES("\\u00a0\\u0100 ")) "\"",
 };
 
-/* Counts `*index` down over the values below `parent`, and replaces the one at which it is 0. */
+/* Replaces the `*index`th value under `parent`, decrementing `*index` for each value visited. */
 static void replace_value(json_t *parent, int *index, json_t *replacement)
 {
 	for (size_t i = 0; i < json_array_size(parent) && *index >= 0; i++) {

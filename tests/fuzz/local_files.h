@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The files and the JSON of local_fuzz.c.
+ * File and JSON helpers for local_fuzz.c.
  */
 #pragma once
 
@@ -10,15 +10,15 @@
 /* Returns the paths of an instance below $TMPDIR. Its directories exist, and are removed at exit. */
 const struct paths *local_paths(void);
 
-/* Creates a file, and the directories above it. It lasts until local_files_remove(). */
+/* Creates a file and its parent directories. local_files_remove() deletes the file. */
 void local_files_write(const char *directory, const char *name, struct bytes content);
 void local_files_remove(void);
 
 /*
- * Takes two sections: JSON, and edits to it. Returns the edited text, for buffer_fini(); or the first section
- * as it is, if that is not JSON.
+ * Consumes two sections, a JSON text and a list of edits, and returns the edited text. Invalid JSON is
+ * returned unchanged. Free the result with buffer_fini().
  *
- * Few changes of single bytes leave JSON valid. So each edit replaces a whole value: two bytes count through
- * the values in the order of the text, and a third selects one that is extreme, hostile or of another type.
+ * Byte mutations rarely leave JSON valid, so each edit replaces a whole value. Two bytes give the value's
+ * index in document order, and a third selects an extreme, hostile or wrongly typed replacement.
  */
 struct buffer local_take_json(struct bytes *input);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fuzzes what comes from this machine: from processes with fewer privileges than the reader, and from an
- * operator who pastes what others have sent.
+ * Fuzzes local input: data from less privileged processes, and untrusted text pasted by the operator.
  */
 #include <stdlib.h>
 
@@ -21,7 +20,7 @@
 
 /* --- Workers and drivers --- */
 
-/* Takes a line with the name of a job. Returns false if it has none. */
+/* Consumes a line containing a job name. Returns false if the name is unknown. */
 static bool take_job(struct bytes *input, enum job *type)
 {
 	char *name = fuzz_string(fuzz_take_line(input));
@@ -31,7 +30,7 @@ static bool take_job(struct bytes *input, enum job *type)
 	return is_found;
 }
 
-/* Whatever is decoded can be copied, encodes to a printable line, and that decodes to the same. */
+/* A decoded request must survive a copy and a round trip through a printable line. */
 static void check_request(const struct job_request *request)
 {
 	struct job_request copy, again = {.type = request->type};
@@ -128,7 +127,7 @@ static void fuzz_ingress_relays(struct bytes input)
 	local_files_remove();
 }
 
-/* Sections: the key, the dynamic public address, where a friend was seen, our file among tinc's hosts. */
+/* Sections: identity key, dynamic public address, a friend's observed address, our tinc host file. */
 static void fuzz_small_files(struct bytes input)
 {
 	static const struct address host = {ADDRESS_V4_BYTES, {10, 66, 0, 1}};
@@ -174,7 +173,9 @@ static void fuzz_configuration(struct bytes input)
 		free(unconst(texts[file]));
 }
 
-/* The fields of a key line go into root's files and scripts. One that is accepted can be written again. */
+/*
+ * Key line fields end up in root's files and scripts, so an accepted line must be shell-safe and round-trip.
+ */
 static void fuzz_key_line(struct bytes input)
 {
 	char *pasted = fuzz_string(input), text[KEYLINE_BYTES_MAX], again[KEYLINE_BYTES_MAX];
@@ -190,7 +191,7 @@ static void fuzz_key_line(struct bytes input)
 	free(pasted);
 }
 
-/* An address or a key is read back from its own text. */
+/* Addresses and keys must round-trip through their text form. */
 static void fuzz_values(struct bytes input)
 {
 	char *text = fuzz_string(input);
@@ -215,7 +216,7 @@ static void fuzz_values(struct bytes input)
 
 const struct fuzz_parser fuzz_parsers[] = {
         {'q', fuzz_job_request},     /* a job's name, a newline, and its request */
-        {'j', fuzz_job_result},      /* the same with the output of a worker or an MTA driver */
+        {'j', fuzz_job_result},      /* a job's name, a newline, and worker or driver output */
         {'z', fuzz_signed_zone},     /* the records that a worker has signed, in wire format */
         {'s', fuzz_ingress_status},  /* status.json, which the ingress writes for meshd */
         {'r', fuzz_ingress_relays},  /* ingress-relays.json, which meshd writes for the ingress */

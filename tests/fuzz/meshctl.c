@@ -18,14 +18,14 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/local_files.h"
 
-/* The part of `block` and `friend add` that asks meshd. */
+/* The member lookup used by `block` and `friend add`. */
 static enum exit_status find_member(struct cli *cli)
 {
 	json_decref(client_require_member(cli, cli->argv[0]));
 	return EXIT_OK;
 }
 
-/* The commands that change nothing. */
+/* The read-only commands. */
 static const struct query {
 	const char *name;
 	enum exit_status (*run)(struct cli *cli);
@@ -46,14 +46,14 @@ static const struct query {
         {"alert", command_alert, "resolved"},
 };
 
-static struct bytes responses;    /* of meshd, that are left */
-static int meshd_fd = -1;         /* its end of the last connection */
-static struct bytes http_request; /* of the browser */
+static struct bytes responses; /* meshd's remaining responses */
+static int meshd_fd = -1;      /* meshd's end of the last connection */
+static struct bytes http_request;
 static struct buffer http_response;
 
 /* --- meshd --- */
 
-/* Returns one end of a connection, at whose other end `*peer_fd` has sent `data` and nothing more. */
+/* Returns a socket that yields `data` and then EOF. Stores the other end in `*peer_fd`. */
 static int open_connection(struct bytes data, int *peer_fd)
 {
 	int ends[2];

@@ -10,12 +10,12 @@
 
 enum { SMTP_CLOSING = 421 };
 
-/* The other end of the link. Its replies are the input's, but a real session reads what the milter sends. */
+/* A fake ingress. Replies come from the fuzz input, but a real relay_session parses the milter's commands. */
 struct ingress {
 	struct bytes replies, table;
 	bool is_linked, is_in_message;
 	struct relay_session session;
-	unsigned dot_count; /* in the present packet */
+	unsigned dot_count; /* final dots sent for the current packet */
 	bool has_accepted;  /* the last reply was a 2xx to the final dot */
 	bool was_away;      /* since the last attempt to connect */
 };
@@ -65,7 +65,7 @@ static void set_timeout(void *context, int64_t timeout_ms)
 	INVARIANT(timeout_ms > 0);
 }
 
-/* Commands are lines without control characters, and no more of them than the milter means to send. */
+/* Checks that no control characters or extra command lines were injected. */
 static void check_commands(struct bytes data)
 {
 	bool is_opening = data.length > strlen("EHLO") && memcmp(data.data, "EHLO", strlen("EHLO")) == 0;
@@ -93,7 +93,7 @@ static enum link_result send_to_home(void *context, struct bytes data)
 		check_commands(data);
 		ingress->is_in_message = bytes_equal(data, text_bytes("DATA\r\n"));
 		if (ingress->is_in_message) {
-			session->smtp.state = SMTP_IN_DATA; /* whatever it thinks of the recipients */
+			session->smtp.state = SMTP_IN_DATA; /* even if it accepted no recipient */
 			session->smtp.data_state = DATA_LINE_START;
 			return LINK_OK;
 		}
@@ -109,7 +109,7 @@ static enum link_result send_to_home(void *context, struct bytes data)
 		ingress->dot_count += session->request == REQUEST_DELIVERY;
 		if (session->request != REQUEST_NONE)
 			relay_session_answer(session, ANSWER_OK);
-		INVARIANT(session->errors == 0); /* they would add up to a 421 */
+		INVARIANT(session->errors == 0); /* repeated errors would cause a 421 */
 	}
 	free(decoded);
 	return LINK_OK;
@@ -138,7 +138,7 @@ static void disconnect_home(void *context)
 	ingress->is_linked = ingress->is_in_message = false;
 }
 
-/* A reply for the client is one printable line. It is negative, and does not end the session. */
+/* A reply to the client must be one printable 4xx or 5xx line, other than 421. */
 static void check_smtp_reply(const struct milter_reply *reply)
 {
 	const char *text = (const char *)reply->data + MILTER_LENGTH_SIZE + 1;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs a relay's milter between Postfix, which passes on what a client says, and a friend's ingress.
+ * Runs a relay's milter between a fuzzed Postfix and a fuzzed ingress.
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
 /*
- * Sections: the ingress' replies, a line each; the milter's table; then one for each packet, without its
- * length. The line "away" fails a connection, and "slow" the next write of the message.
+ * Sections: the ingress replies, one per line; the route table; then one milter packet per section, without
+ * its length prefix. The reply "away" makes a connection fail, and "slow" times out the next message write.
  */
 void fuzz_milter(struct bytes input);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Makes up for three habits of libFuzzer, each of which let a planted bug survive:
- *   - It prefers its newest inputs, which are mostly broken early on, and of the parser with most branches.
- *   - It picks a random byte, and so hardly ever changes a short section, or the order of sections.
- *   - It has no preference for the characters with which injections work.
+ * A custom mutator that offsets three libFuzzer biases, each of which let a planted bug survive:
+ *   - It favors recent inputs, which mostly fail early and target the parser with the most branches.
+ *   - It picks bytes uniformly, so it rarely changes a short section or reorders sections.
+ *   - It does not favor the metacharacters used in injection attacks.
  */
 #include <glob.h>
 #include <stdio.h>
@@ -35,7 +35,7 @@ static unsigned load_corpus(struct bytes saved[SAVED_MAX])
 	return count;
 }
 
-/* Returns a saved input, with the same chance for each parser; or nothing. */
+/* Returns a random corpus input, weighting all parsers equally. The result may be empty. */
 static struct bytes pick_saved(unsigned *seed)
 {
 	static struct bytes saved[SAVED_MAX];
@@ -56,7 +56,7 @@ static struct bytes pick_saved(unsigned *seed)
 	return picked;
 }
 
-/* Replaces some bytes by characters that mean something in a line, an address, a shell or a terminal. */
+/* Overwrites a few bytes with SMTP, address, shell or terminal metacharacters. */
 static void sprinkle(uint8_t *data, size_t size, unsigned *seed)
 {
 	static const char special[] = "\r\n\t \x1b\x7f\xff\"'\\%!@<>(),;:.$|/";
@@ -94,7 +94,7 @@ static size_t mutate_section(uint8_t *data, size_t size, size_t size_max, unsign
 	if (count < 2 || rand_r(&seed) % 4 == 0)
 		return mutate(data, size, size + GROWTH_MAX < size_max ? size + GROWTH_MAX : size_max, &seed);
 
-	/* One section is dropped, is preceded by a copy of another, or most often is mutated. */
+	/* Usually mutate one section. Occasionally drop it, or insert a copy of another before it. */
 	unsigned chosen = (unsigned)rand_r(&seed) % count, action = (unsigned)rand_r(&seed) % 8;
 	struct bytes other = sections[(unsigned)rand_r(&seed) % count];
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * linker leaves the real ones out. It replaces the others by --wrap; see meson.build.
+ * Network stubs. Some override whole library modules at link time; the rest use --wrap (see meson.build).
  */
 #include "tests/fuzz/network.h"
 
@@ -20,14 +20,14 @@
 #include "tests/fuzz/fuzz.h"
 
 enum {
-	NO_SOCKET = INT_MAX, /* close() fails for it, and does no harm */
+	NO_SOCKET = INT_MAX, /* close() fails harmlessly */
 	HEADER_SIZE = 12,    /* RFC 1035 4.1.1 */
 	FLAGS_SIZE = 2,
 	SECTIONS = 3, /* answer, authority, additional */
 	RECURSION_DESIRED = 1,
 };
 
-/* A job has one connection at a time, since its threads run one after the other. */
+/* A job's threads run sequentially here, so there is only one connection at a time. */
 static struct {
 	struct servers servers;
 	unsigned turns[UINT8_MAX + 1][2]; /* by TYPE, and by whether recursion is desired */
@@ -54,12 +54,12 @@ static void append_record(struct buffer sections[SECTIONS], unsigned counts[SECT
 	buffer_append(out, owner.data, owner.length);
 	append_uint16(out, type);
 	append_uint16(out, LDNS_RR_CLASS_IN);
-	buffer_append(out, (const uint8_t[]){choice, 0, 0, 0}, 4); /* a TTL, up to the absurd */
+	buffer_append(out, (const uint8_t[]){choice, 0, 0, 0}, 4); /* the TTL, possibly huge */
 	append_uint16(out, record.length);
 	buffer_append(out, record.data, record.length);
 }
 
-/* Appends all that follows the ID. */
+/* Appends a DNS message, except for its ID. */
 static void append_message(struct buffer *out, struct bytes question, struct bytes response)
 {
 	struct buffer sections[SECTIONS] = {{.max = SIZE_MAX}, {.max = SIZE_MAX}, {.max = SIZE_MAX}};
@@ -154,7 +154,7 @@ bool blocking_wait(int socket_fd, short events, int64_t deadline_ms)
 	return false;
 }
 
-/* A command is one line. A message has further ones, and only the last is a single dot. */
+/* A command must be one line. In a message, only the last line may be a single dot. */
 static void check_smtp(struct bytes data)
 {
 	bool is_message = memmem(data.data, data.length, "\r\n\r\n", 4) != NULL;
@@ -226,7 +226,7 @@ __typeof__(SSL_write_ex) __wrap_SSL_write_ex;
 __typeof__(tls_pin_of) __wrap_tls_pin_of;
 __typeof__(tls_use_own_certificate) __wrap_tls_use_own_certificate;
 
-/* Creating a context takes a millisecond. */
+/* Reuses one context, because creating one takes a millisecond. */
 SSL_CTX *__wrap_SSL_CTX_new(const SSL_METHOD *method)
 {
 	static SSL_CTX *context;
@@ -274,7 +274,7 @@ bool __wrap_tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
 
 __typeof__(ldns_zone_new_frm_fp) __wrap_ldns_zone_new_frm_fp;
 
-/* There are none, so that no input depends on this machine's file. The resolver then stands in. */
+/* Fails to load root hints, so results don't depend on the host's file. Jobs fall back to the resolver. */
 ldns_status __wrap_ldns_zone_new_frm_fp(
         ldns_zone **zone, FILE *file, const ldns_rdf *origin, uint32_t ttl, ldns_rr_class class)
 {
@@ -286,7 +286,7 @@ ldns_status __wrap_ldns_zone_new_frm_fp(
 
 __typeof__(ldns_verify_rrsig_time) __wrap_ldns_verify_rrsig_time, __real_ldns_verify_rrsig_time;
 
-/* ldns sees each other signature, since it has to survive the records that we give it. */
+/* Accepts signatures starting with "v". The rest go to ldns, to check that our records cannot crash it. */
 ldns_status __wrap_ldns_verify_rrsig_time(ldns_rr_list *rrset, ldns_rr *rrsig, ldns_rr *key, time_t when)
 {
 	const ldns_rdf *signature = ldns_rr_rrsig_sig(rrsig);

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs the real jobs against servers that answer from the input. network.c takes the place of the sockets,
- * the threads, the TLS handshake and libunbound, so nothing is sent and nothing waits.
+ * Runs the real jobs against servers scripted by the fuzz input. network.c stubs out sockets, threads, the
+ * TLS handshake and libunbound, so nothing is sent and nothing blocks.
  *
- * Each SMTP server sends `smtp_replies`, one packet for each CRLF, and shows a TLS key whose pin is zeroes.
+ * Every SMTP server sends `smtp_replies`, one packet per line, and presents a TLS key with an all-zero pin.
  *
- * `dns_responses` has one section for each response, in a form that stays valid when bytes are added or lost:
+ * `dns_responses` has one section per response, in a format that tolerates inserted and deleted bytes:
  *
- *   TYPE FROM FLAGS RECORD||RECORD...
- *   RECORD = SECTION TYPE OWNER_LENGTH OWNER RDATA
+ *     TYPE FROM FLAGS RECORD||RECORD...
+ *     RECORD = SECTION TYPE OWNER_LENGTH OWNER RDATA
  *
- * FLAGS are the two bytes of the header; the other fixed fields have one byte. The response answers queries
- * for TYPE to a resolver (FROM is "r") or to an authoritative server ("a"), and repeats their question. So
- * the pointer c0 0c stands for the name that was asked, and a few responses make a whole DNS. Responses for
- * the same queries take turns; a transfer gets them all. After "R" or "A" comes wire format, without the ID.
+ * FLAGS is the two header flag bytes; other fixed fields are one byte. A response matches queries for TYPE
+ * sent to a resolver (FROM is "r") or an authoritative server ("a"). It echoes the question, so the pointer
+ * c0 0c refers to the queried name and a few responses can answer any lookup. Matching responses are used in
+ * rotation, except that a zone transfer gets them all. If FROM is "R" or "A", the rest is raw wire format
+ * without the ID.
  *
- * A signature is valid if it begins with "v". The validator takes a response with the AD bit as secure.
+ * A signature is valid if it starts with "v". The validator treats responses with the AD bit as secure.
  */
 #pragma once
 
@@ -26,8 +27,8 @@ struct servers {
 };
 
 /*
- * Runs `job` with the lines of `request`, which must be valid. Checks that each SMTP command is one line, and
- * that meshd understands all of the result: no server may spoil it for the other entries of a request.
+ * Runs `job` on a valid `request`. Checks that each SMTP command is a single line and that the whole result
+ * decodes, so that one server cannot invalidate the results for others.
  */
 void network_run_job(const struct servers *servers, job_fn *job, enum job type, const char *request);
 

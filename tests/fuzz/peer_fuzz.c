@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fuzzes what other members send. The simulator's stand-ins replace libsodium's slow functions, and the
- * target encrypts the input itself, as a hostile member would.
+ * Fuzzes input from other members. Crypto is stubbed as in the simulator, and the target encrypts the input
+ * itself, as a hostile member would.
  */
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ static const uint8_t secret[SECRET_KEY_SIZE] = {0}, instance[KEY_SIZE] = {1}, ep
 
 /* --- Records --- */
 
-/* What `schema` has read can be written, and that is read and written again to the same bytes. */
+/* Encoding a decoded record, then decoding and encoding it again, must give the same bytes. */
 static void check_round_trip(const struct schema *schema, const void *record)
 {
 	struct buffer first = {.max = SIZE_MAX}, second = {.max = SIZE_MAX};
@@ -107,7 +107,7 @@ static unsigned receive_frame(
 	return receive(session, identity, frame, messages);
 }
 
-/* Bytes from somebody without keys complete no handshake, in either direction. */
+/* A peer without keys must never complete a handshake, as initiator or responder. */
 static void fuzz_first_bytes(struct bytes input)
 {
 	struct buffer messages = {.max = SIZE_MAX};
@@ -124,7 +124,7 @@ static void fuzz_first_bytes(struct bytes input)
 	}
 }
 
-/* Dials `session`, and sends `payload` in the third message. Returns the cipher for further frames. */
+/* Handshakes with `session`, sending `payload` in the third message. Returns the sending cipher. */
 static struct noise_cipher shake_hands(
         struct session *session, const struct identity *identity, struct bytes payload)
 {
@@ -149,7 +149,7 @@ static struct noise_cipher shake_hands(
 	return sending;
 }
 
-/* Sends the plaintext of one frame. One that is accepted holds a flag and at least a byte of a message. */
+/* Encrypts and sends one frame. A valid frame has a flag byte and at least one message byte. */
 static void send_plaintext(struct session *session, const struct identity *identity,
         struct noise_cipher *cipher, struct bytes plaintext, struct buffer *expected)
 {
@@ -197,17 +197,17 @@ static void fuzz_session(struct bytes input)
 }
 
 const struct fuzz_parser fuzz_parsers[] = {
-        {'c', fuzz_card},        /* a card whose signature is taken as valid */
-        {'b', fuzz_beacon},      /* likewise */
+        {'c', fuzz_card},        /* a card, without signature verification */
+        {'b', fuzz_beacon},      /* a beacon, without signature verification */
         {'m', fuzz_message},     /* a message, and the entries of its list */
         {'f', fuzz_first_bytes}, /* the start of a connection */
         {'h', fuzz_session},     /* proof, hello and frames, inside the encryption */
         {'i', fuzz_ingress},     /* a relay's SMTP: paths, XFORWARD, DATA, canaries; the server's replies */
-        {'e', fuzz_envelope},    /* what a sender can choose of that */
-        {'l', fuzz_milter},      /* what Postfix tells the milter, and the replies of an ingress */
+        {'e', fuzz_envelope},    /* only the sender-controlled parts of a session */
+        {'l', fuzz_milter},      /* milter packets from Postfix, and ingress replies */
         {'s', fuzz_smarthost},   /* a client of the smarthost port: STARTTLS, AUTH; an exit's replies */
-        {'t', fuzz_smarthost_logged_in}, /* its transactions */
-        {'n', fuzz_rescue_server}, /* a relay's SMTP during meshctl rescue: never 250 to a message, or 5xx */
-        {'r', fuzz_rescue_report}, /* what the stand-in then tells meshctl */
+        {'t', fuzz_smarthost_logged_in}, /* smarthost transactions after login */
+        {'n', fuzz_rescue_server},       /* a relay's SMTP session with the rescue server */
+        {'r', fuzz_rescue_report},       /* the rescue server's reports to meshctl */
         {0, NULL},
 };

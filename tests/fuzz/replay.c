@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * NAME_fuzz DIRECTORY: stands in for libFuzzer. Runs a fuzz target on each file of its corpus. Fails if a
- * parser of the target has none.
+ * NAME_fuzz DIRECTORY: replays a corpus without libFuzzer. Fails if any parser has no corpus file.
  */
 #include <err.h>
 #include <glob.h>

@@ -14,7 +14,7 @@ enum { PIECE_SIZE = 7, PIECE_MS = 1000 }; /* small, so that lines are split ever
 static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {.domains = &claimed, .domain_count = 1};
 
-/* Judges by the replies alone, as a relay does: the one after 354 is the reply to a message. */
+/* Checks the replies as a relay sees them: never 5xx, and always 451 after message data. */
 static void check_step(const struct rescue_server_step *step, bool *is_in_message)
 {
 	const struct rescue_copy *copy = step->copy;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What `meshctl rescue` reads: a relay's SMTP at the stand-in, and the stand-in's reports at meshctl.
+ * Fuzzes `meshctl rescue`: SMTP from a relay to the rescue server, and that server's reports to meshctl.
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
-/* Sections: the only recipient, or nothing; then what a relay sends, one connection after the other. */
+/* Sections: an optional recipient filter, then the relay's commands, one section per connection. */
 void fuzz_rescue_server(struct bytes input);
 
 /* The bytes of one report. */

@@ -81,7 +81,7 @@ static void fuzz_dns_tools(struct bytes input)
 
 /* --- DNS queries --- */
 
-/* Only a query gets a response, so two servers cannot keep each other busy. */
+/* Only queries may get a response; otherwise two servers could loop forever. */
 static void check_response(struct bytes query, struct bytes response)
 {
 	enum { ID_SIZE = 2, IS_RESPONSE = 0x80 };
@@ -133,7 +133,7 @@ static void fuzz_reply(struct bytes input)
 	INVARIANT(kind == SMTP_LINE_MALFORMED || (reply.code >= 200 && reply.code <= 599));
 }
 
-/* Probes the relay whose key is 32 times "a". */
+/* Probes a relay whose key is "a" repeated 32 times. */
 static void fuzz_relay_probe(struct bytes input)
 {
 	uint8_t key[KEY_SIZE];
@@ -173,7 +173,7 @@ static void fuzz_smtp_tool(struct bytes input)
 	        "{\"address\": \"127.0.0.1\", \"port\": 25, \"domains\": [\"luz.test\"]}");
 }
 
-/* Sections: subject, body. Every line ends in CRLF and is short enough, whatever they are. */
+/* Sections: subject, body. Every output line must end in CRLF and fit the length limit. */
 static void fuzz_alert(struct bytes input)
 {
 	struct bytes subject = fuzz_take_section(&input);
@@ -204,7 +204,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'x', fuzz_xfr_query},    /* a query to the hidden primary, in wire format */
         {'R', fuzz_reply},        /* one reply, as all our clients read it */
         {'P', fuzz_relay_probe},  /* the replies of a relay, before and after STARTTLS */
-        {'C', fuzz_canary},       /* the same, and those to a message */
+        {'C', fuzz_canary},       /* a relay's replies to a canary */
         {'H', fuzz_home_probe},   /* the replies of an ingress */
         {'M', fuzz_mta_probe},    /* the replies of our MTA */
         {'T', fuzz_smtp_tool},    /* replies, for root's scripts */

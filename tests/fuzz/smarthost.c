@@ -14,14 +14,14 @@ static const struct settings settings = {
         .domains = &claimed, .domain_count = 1, .first_domain = {"luz.test"}};
 static const struct smarthost_password password = {"0123456789abcdef"};
 
-/* What agent/ingress/outbound/exit_link.c keeps, and the exit's side. */
+/* Mirrors the state in agent/ingress/outbound/exit_link.c, plus a scripted exit. */
 struct link {
 	struct exchange exchange;
 	bool has_exit, is_lost, is_verified;
-	struct bytes replies; /* that are still to come */
+	struct bytes replies; /* not yet consumed */
 };
 
-/* A command to the exit is one line without control characters, and has a sender that the exit takes. */
+/* A command to the exit must be one line without control characters, and the sender null or local. */
 static void check_command(const struct link *link)
 {
 	const char *line = link->exchange.line, *sender = link->exchange.plan.envelope.sender;
@@ -84,7 +84,7 @@ static void answer_request(struct link *link, struct submission *session)
 	unsigned code = exit_reply_code(&result);
 
 	INVARIANT(session->has_tls && session->is_logged_in);
-	/* The client forgets or bounces a message only on the word of a verified exit. */
+	/* A 2xx or 5xx makes the client dequeue the message, so it must come from a verified exit. */
 	INVARIANT(code / 100 == 4 || link->is_verified);
 	INVARIANT(code != EXIT_ACCEPTED || result.step == steps[session->request]);
 	submission_answer(session, code, "ana", &reason);
@@ -100,7 +100,7 @@ static void check_output(const struct submission *session, bool quotes_exit)
 	INVARIANT(quotes_exit ? strchr(output, '\n')[1] == '\0' : output[0] != '5');
 }
 
-/* Takes the next bytes. A piece ends with its line, since what follows STARTTLS would be dropped. */
+/* Consumes the next chunk. Stops at a newline, because input pipelined after STARTTLS is discarded. */
 static struct bytes take_piece(struct bytes *commands)
 {
 	size_t length = commands->length < PIECE_SIZE ? commands->length : PIECE_SIZE;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs the SMTP machines of the smarthost port between a client and an exit, as agent/ingress/ does.
+ * Drives the smarthost SMTP state machines between a client and an exit, as agent/ingress/outbound/ does.
  */
 #pragma once
 
 #include "proto/util/bytes.h"
 
-/* Sections: what the client sends; the exit's replies, one connection after the other; a password's file. */
+/* Sections: the client's commands; the exit's replies, across all connections; a password file. */
 void fuzz_smarthost(struct bytes input);
 
-/* The same, but the client has logged in before its section begins. */
+/* Like fuzz_smarthost(), but the client starts out authenticated. */
 void fuzz_smarthost_logged_in(struct bytes input);

@@ -12,7 +12,7 @@ enum {
 	DYNAMIC_PERCENT = 25,
 	LEASE_MAX_MS = DAY,
 	REDIAL_MAX_MS = MINUTE,           /* until the VPN is back after a change */
-	NAME_UPDATE_MAX_MS = 10 * MINUTE, /* until the member's host name has the new address */
+	NAME_UPDATE_MAX_MS = 10 * MINUTE, /* dynamic DNS update delay */
 	VOTES_MIN = 2,
 };
 
@@ -30,7 +30,7 @@ void addresses_observe(const struct world *world, const struct node *node, struc
 	}
 }
 
-/* Returns true if enough friends tell the node where they see it, and none can lie about it. */
+/* Returns true if enough friends can report the node's address and none of its friends is Byzantine. */
 static bool has_witnesses(const struct world *world, const struct node *node)
 {
 	unsigned friends = 0, witnesses = 0;
@@ -59,7 +59,7 @@ static void on_name_update(struct world *world, void *subject, uint64_t unused)
 	node->named_public = node->public;
 }
 
-/* From when meshd can find the address, the checkers treat it like one that the operator has just entered. */
+/* Once meshd can discover the address, the checkers treat it as newly configured. */
 static void follow_address(struct world *world, struct node *node)
 {
 	if (node->core == NULL) { /* it may start without its last card */
@@ -108,7 +108,7 @@ void addresses_init(struct world *world)
 		if (node->is_byzantine || node->public.length == 0 || !random_chance(world, DYNAMIC_PERCENT))
 			continue;
 		node->line = lines[random_index(world, choices)];
-		if (node->line == LINE_BEHIND_NAT) /* until it has witnesses */
+		if (node->line == LINE_BEHIND_NAT) /* unknown until friends report it */
 			node->configured_public = (struct address){.length = 0};
 		trace(world, node, "has a changing address, of kind %d", (int)node->line);
 		schedule_in(world, HOUR + random_up_to(world, LEASE_MAX_MS / 2), on_lease_end, node, 0);

@@ -359,14 +359,14 @@ static void document_assign(struct document *to, const struct document *from)
 	*to = (struct document){array_copy(from->data, from->length, 1), from->length, from->seq};
 }
 
-/* An honest member's document that the adversary has yet to pass on. */
+/* An honest member's document whose forwarding is delayed. */
 struct held_document {
 	struct channel *channel;
 	enum document_kind kind;
 	struct document document;
 };
 
-/* Returns true for a document at which an attacker may want time to stand still. */
+/* Returns true if an attacker would gain by withholding every later version of this document. */
 static bool is_bad_news(struct world *world, const struct held_document *held)
 {
 	union fields fields;
@@ -404,7 +404,7 @@ static void on_delay_over(struct world *world, void *subject, uint64_t unused)
 	free(held);
 }
 
-/* Remembers an honest member's new document, and passes it on when and if its channel says so. */
+/* Records an honest member's new document and schedules it for forwarding. */
 static void on_document(struct world *world, enum document_kind kind, struct bytes bytes)
 {
 	struct adversary *adversary = world->adversary;

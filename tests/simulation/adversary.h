@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The state of the Byzantine members, and the part of the protocol that they speak: sessions, signed
- * documents and gossip. Private to byzantine.c, which chooses what they do.
+ * The Byzantine members' state and protocol implementation: sessions, signed documents and gossip. Used only
+ * by byzantine.c, which decides what they do.
  */
 #pragma once
 
@@ -13,9 +13,9 @@
 enum {
 	KEEPALIVE_MS = 20 * SECOND, /* SPEC 5.5 */
 	BEACON_MS = 2 * MINUTE,
-	PERSONAS_MAX = 1500, /* more than a core has space for */
+	PERSONAS_MAX = 1500, /* more than a core can store */
 	LINKS_MAX = 48,
-	KEY_GRINDING_BYTES = 5, /* a key that begins like another costs 2^40 attempts: feasible */
+	KEY_GRINDING_BYTES = 5, /* matching this key prefix takes a feasible 2^40 tries */
 	ATTEMPTS_MAX = 32,      /* to generate something that the decoder accepts */
 	BURST_MAX = 2048,       /* messages in one step */
 	BULK_MESSAGES_MAX = 100000,
@@ -33,7 +33,7 @@ struct document {
 	uint64_t seq;
 };
 
-/* A decoded one. */
+/* A decoded card or beacon. */
 union fields {
 	struct card card;
 	struct beacon beacon;
@@ -60,13 +60,13 @@ struct link {
 	struct session session; /* if `is_connected` */
 };
 
-/* What the adversary does with one honest member's cards, or with its beacons. */
+/* How the adversary forwards one honest member's cards or beacons. */
 struct channel {
-	struct document latest;    /* as overheard */
-	struct document forwarded; /* the latest that was passed on */
-	int64_t delay_ms;          /* of each document */
+	struct document latest;    /* newest received */
+	struct document forwarded; /* newest forwarded */
+	int64_t delay_ms;          /* forwarding delay */
 	int64_t frozen_until_ms;   /* nothing newer is passed on before then */
-	bool lies_in_wait;         /* it freezes as soon as it has passed on bad news */
+	bool lies_in_wait;         /* see is_bad_news() */
 };
 
 enum mta_policy { MTA_SWALLOWS, MTA_REJECTS, MTA_DEFERS, MTA_POLICIES };
@@ -75,7 +75,7 @@ struct adversary {
 	struct generator generator;
 	struct persona *personas[PERSONAS_MAX]; /* the real members first */
 	unsigned persona_count;
-	unsigned persona_limit; /* of this seed */
+	unsigned persona_limit; /* varies by seed */
 	struct link *links[LINKS_MAX];
 	unsigned link_count;
 	uint32_t last_link_id;
@@ -84,11 +84,11 @@ struct adversary {
 
 	struct machine {
 		enum mta_policy policy;       /* for other members' mail */
-		bool passes_canaries;         /* whatever `policy` says */
+		bool passes_canaries;         /* regardless of `policy` */
 		enum home_status home_status; /* what relays' probes find; real mail is never accepted */
 	} machines[WORLD_NODES_MAX];
 
-	uint32_t enabled_steps; /* a bit for each, as in the swarm of faults */
+	uint32_t enabled_steps; /* bitmask of indexes into steps[] */
 	int64_t mean_gap_ms;
 };
 
@@ -110,7 +110,7 @@ void link_send(struct world *world, struct link *link, const struct message *mes
 /* Sends a signed card or beacon, sometimes with a random age. */
 void link_send_document(struct world *world, struct link *link, enum document_kind kind, struct bytes bytes);
 
-/* Tells a peer which cards the personas have now. */
+/* Sends HAVE messages listing the personas' current cards. */
 void link_send_have(struct world *world, struct link *link);
 
 /* Decodes a signed card or beacon. `out` has views into `bytes`. Returns false if it is malformed. */

@@ -9,10 +9,10 @@
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
-	ALERT_MS = 30 * MINUTE, /* for a probe, the audit of the name servers, and the delay of an alert */
+	ALERT_MS = 30 * MINUTE, /* allows for a probe, a name server audit and the alert delay */
 };
 
-/* Since when each name server has sent a domain's mail to an unrelated MTA; 0: it does not. */
+/* When each name server started directing a domain's mail to an unrelated MTA, or 0. */
 struct bouncing {
 	int64_t since_ms[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
 };
@@ -29,14 +29,15 @@ static enum excuse excuse_owner(
 		return EXCUSE_DOMAIN_UNSETTLED;
 	if (member->configured_ms >= due_ms)
 		return EXCUSE_JUST_CONFIGURED;
-	/* It cannot tell a lost address of its own from a firewall. See green-is-earned for what it must
-	 * show. */
+	/*
+	 * A member cannot distinguish losing its own address from a firewall. no-false-ok covers its status.
+	 */
 	if (host->owner == member && !has_its_address(member))
 		return EXCUSE_HOME_NO_PORT_25;
 	return member->has_port25_shut ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
 }
 
-/* Judges a domain whose mail a name server has sent to `host` for ALERT_MS. */
+/* Checks a domain whose mail has been directed to `host` for ALERT_MS. */
 static void check_owner_is_alerted(
         struct world *world, const struct domain *domain, const struct internet_host *host)
 {

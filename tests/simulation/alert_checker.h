@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Checks that operators hear of what only people can end. A frozen zone, or a publisher that cannot probe,
- * may keep an address that has passed to an unrelated MTA, where mail bounces. The domain's owner must get an
- * alert (SPEC 10.7).
+ * Checks that operators are alerted to problems that need manual repair. A publisher that cannot probe or
+ * update its zone may keep listing an address reassigned to an unrelated MTA, which bounces the mail. The
+ * domain's owner must get an alert (SPEC 10.7).
  */
 #pragma once
 

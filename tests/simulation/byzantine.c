@@ -17,7 +17,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/operators.h"
 
-/* --- Choosing --- */
+/* --- Random choices --- */
 
 static struct persona *random_real_persona(struct world *world)
 {
@@ -116,7 +116,7 @@ static struct persona *add_persona(
 	return persona;
 }
 
-/* Makes up a key pair. With the stand-ins of crypto.c any 64 bytes are one, so no search is needed. */
+/* Invents a member. With stubbed crypto any 64 bytes are a valid key, so imitating a key prefix is free. */
 static struct persona *invent_persona(struct world *world, struct persona *sponsor)
 {
 	const struct node *model = random_node(world);
@@ -168,7 +168,7 @@ static void step_mutate_beacon(struct world *world)
 	persona_publish_mutated(world, random_persona(world), BEACON);
 }
 
-/* Takes back all changes, so that the documents do not decay into noise that everybody ignores. */
+/* Reverts all mutations, so that the documents do not decay into noise that peers ignore. */
 static void step_look_honest(struct world *world)
 {
 	struct persona *persona = random_persona(world);
@@ -178,7 +178,7 @@ static void step_look_honest(struct world *world)
 	persona_publish_plausible(world, persona, BEACON);
 }
 
-/* Sends one generated message, or a burst of the same, or a burst of different ones. */
+/* Sends one generated message or a burst of identical or different ones. */
 static void step_send_messages(struct world *world)
 {
 	struct generator *generator = &world->adversary->generator;
@@ -216,7 +216,7 @@ static void step_replay(struct world *world)
 	}
 }
 
-/* Treats some of the channels anew: forwards at once, delays, withholds from now on, or lies in wait. */
+/* Picks a new forwarding policy for a random subset of the channels. */
 static void step_change_forwarding(struct world *world)
 {
 	enum { AT_ONCE, DELAYED, WITHHELD, UNTIL_BAD_NEWS, TREATMENTS };
@@ -279,7 +279,7 @@ static void step_change_mx(struct world *world)
 	trace(world, domain->home, "sets the MX of %s to %s", domain->name, domain->mx[0].host);
 }
 
-/* Offers bulk mail for an own domain to every honest MTA. Where it is accepted, it stays queued. */
+/* Offers every honest MTA bulk mail for a Byzantine domain. Accepted mail stays queued. */
 static void step_send_bulk_mail(struct world *world)
 {
 	const struct domain *domain = random_own_domain(world);
@@ -303,10 +303,10 @@ static void step_collect_bulk_mail(struct world *world)
 
 static const struct step {
 	void (*run)(struct world *world);
-	unsigned percent; /* how often it is taken when it is drawn */
+	unsigned percent; /* chance of running once drawn */
 } steps[] = {
         {step_mutate_card, 100},
-        {step_mutate_card, 100}, /* a card has the most fields */
+        {step_mutate_card, 100}, /* listed twice, since cards have the most fields */
         {step_mutate_beacon, 100},
         {step_look_honest, 60},
         {step_invent_members, 30},
@@ -361,7 +361,7 @@ static void on_refresh(struct world *world, void *subject, uint64_t round)
 	schedule_in(world, BEACON_MS, on_refresh, subject, round + 1);
 }
 
-/* Adds a machine that some honest operators trust. They dial it, as they dial all their friends. */
+/* Adds a Byzantine machine and makes it a friend of some honest members, which will connect to it. */
 static void add_machine(struct world *world, const char *name, unsigned honest_count)
 {
 	struct node *node = node_add(world, name);
@@ -398,7 +398,7 @@ void byzantine_init(struct world *world)
 	world->adversary = adversary;
 	adversary->generator.world = world;
 	adversary->mean_gap_ms = 20 * SECOND + random_up_to(world, 2 * MINUTE);
-	/* Large crowds cost the honest cores much CPU time, so few seeds have one. */
+	/* Many personas slow the honest cores down, so few seeds allow them. */
 	adversary->persona_limit =
 	        (unsigned)random_magnitude(world, random_chance(world, 10) ? PERSONAS_MAX : 32);
 	for (unsigned i = 0; i < COUNT_OF(steps); i++)
@@ -407,7 +407,7 @@ void byzantine_init(struct world *world)
 		add_machine(world, names[i], honest_count);
 	for (unsigned i = INTERNET_SPARE_FIRST; i < INTERNET_SIZE; i++)
 		world->internet[i].owner = adversary->personas[i % BYZANTINE_MEMBERS]->host;
-	random_switch(world, STREAM_REACTIONS); /* the steps depend on what the honest members say */
+	random_switch(world, STREAM_REACTIONS); /* the steps depend on the cores' output */
 	for (unsigned i = 0; i < BYZANTINE_MEMBERS; i++) {
 		persona_publish_plausible(world, adversary->personas[i], CARD);
 		persona_publish_plausible(world, adversary->personas[i], BEACON);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Byzantine members: two machines under one adversary, each a friend of some honest members.
+ * Byzantine members: two machines controlled by one adversary, each a friend of some honest members.
  *
- * They run no core. They start with the cards that honest members would have, and then take random steps:
- * they sign mutated cards and beacons (generator.h), invent members, send arbitrary messages, and replay
- * gossip. What they should forward they delay, withhold, or freeze right after bad news. They own domains,
- * fill relays' queues with mail for them, and refuse it at home. Their MTAs pass every probe, and swallow,
- * bounce or defer real mail; canaries too, or they pass just those.
+ * They do not run a core. Starting from plausible cards, they take random steps: signing mutated cards and
+ * beacons (generator.h), inventing members, sending arbitrary messages and replaying gossip. They delay or
+ * withhold the documents they should forward, sometimes right after one that reports a failure. They fill
+ * relay queues with mail for their own domains and never accept it. Their MTAs pass every probe but discard,
+ * reject or defer real mail, and may or may not let canaries through.
  *
- * They know everything that is public, but sign only with keys of their own, and cannot change an honest
- * domain's DNS. No step is a whole attack: attacks have to come from combinations of steps and faults.
+ * They know all public information, but cannot forge signatures or change an honest domain's DNS. Attacks are
+ * not scripted; they emerge from combinations of steps and faults.
  */
 #pragma once
 
@@ -18,13 +18,13 @@
 
 enum { BYZANTINE_MEMBERS = 2 };
 
-/* Adds the Byzantine members to a world that has its honest ones, and starts them. */
+/* Adds and starts the Byzantine members. Call it after adding the honest ones. */
 void byzantine_init(struct world *world);
 
-/* Returns true if a member that the domain's MX has ever named has a Byzantine friend. */
+/* Returns true if the domain's MX has ever pointed to a member with a Byzantine friend. */
 bool byzantine_is_relay_for(const struct world *world, const struct domain *domain);
 
-/* Answers a message at a Byzantine MTA. Reports a violation if a node that is not its relay takes it. */
+/* Handles a message at a Byzantine MTA. Reports a violation if the domain never had a Byzantine relay. */
 enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct mail *mail);
 
 /* Returns true if a Byzantine MTA answers 4xx to real mail now. Otherwise that mail is lost or bounces. */

@@ -22,7 +22,7 @@ static void start_child(struct campaign *campaign, const struct simulation_optio
 		struct tally tally = {.messages = 0};
 		bool passed = simulation_run(options, &tally);
 
-		/* It fits into the pipe, which is read only after this process has ended. */
+		/* The parent reads only after we exit, so the tally must fit in the pipe buffer. */
 		if (write(fds[1], &tally, sizeof tally) != sizeof tally)
 			exit(EXIT_TROUBLE);
 		exit(passed ? EXIT_SUCCESS : EXIT_FAILURE);

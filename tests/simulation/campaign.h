@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A campaign: many seeds, whose counts are added up. Each runs in a child process, so that a crash ends only
- * that seed.
+ * A campaign runs many seeds and sums their results. Each seed runs in a child process to isolate crashes.
  */
 #pragma once
 
@@ -10,11 +9,11 @@
 #include "tests/simulation/simulation.h"
 
 enum {
-	EXIT_TROUBLE = 2, /* wrong usage, or no child process */
+	EXIT_TROUBLE = 2, /* usage or system error */
 	CAMPAIGN_JOBS_MAX = 64,
 };
 
-/* All zeroes, with `jobs` set, is a campaign that has not begun. */
+/* Zero-initialize, then set `jobs`. */
 struct campaign {
 	unsigned jobs; /* seeds that run at a time */
 	struct child {
@@ -24,12 +23,12 @@ struct campaign {
 	} children[CAMPAIGN_JOBS_MAX];
 	unsigned child_count;
 	uint64_t started, failed;
-	struct tally tally; /* of the seeds that have ended */
+	struct tally tally; /* sum over finished seeds */
 };
 
 /*
- * Starts one seed, and waits until there is room for the next. For a seed that fails without sabotage, prints
- * the command that replays it. `options->only` must live until campaign_wait() returns.
+ * Starts one seed and waits for a free job slot. Prints a replay command for each seed that fails
+ * unexpectedly. `options->only` must stay valid until campaign_wait() returns.
  */
 void campaign_start(struct campaign *campaign, const struct simulation_options *options);
 

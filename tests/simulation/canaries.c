@@ -8,7 +8,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 
-/* Returns true if the ingress of `node` takes a canary for `domain`. */
+/* Returns true if the node's ingress accepts canaries for `domain`. */
 static bool takes_domain(struct world *world, const struct node *node, const char *domain)
 {
 	const struct domain *known = world_find_domain(world, domain);
@@ -16,7 +16,7 @@ static bool takes_domain(struct world *world, const struct node *node, const cha
 	return known != NULL && known->is_claimed[node->index];
 }
 
-/* Has `relay` bring a token to the ingress of `home`, under its own certificate. */
+/* Delivers a canary token to the home's ingress, authenticated as `relay`. */
 static void canary_deliver(struct world *world, const struct node *relay, struct node *home,
         const uint8_t token[CANARY_TOKEN_SIZE])
 {

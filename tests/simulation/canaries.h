@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Canaries on their way (SPEC 11.4): from a member over the VPN to a relay's port 25, and back to its
- * ingress. Those that pass the relay's queue are as fast as live ones.
+ * Canary delivery (SPEC 11.4): from a member over the VPN to a relay's port 25, and back to the member's
+ * ingress. Queued canaries arrive as quickly as live ones.
  */
 #pragma once
 
@@ -12,5 +12,5 @@
 enum canary_outcome canary_send(
         struct world *world, struct node *sender, struct node *relay, const struct canary_request *canary);
 
-/* Shuts outgoing port 25 for good at no honest member, at some, or at all but the publishers. */
+/* Permanently blocks outbound port 25 for a random subset of the honest members, never a publisher. */
 void canaries_shut_ports(struct world *world);

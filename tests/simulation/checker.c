@@ -11,11 +11,11 @@
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
-	FAILOVER_MS = MINUTE,     /* a dead relay, if the member's card reaches the publisher (SPEC 11.6) */
-	WITHDRAW_MS = 4 * MINUTE, /* the same by the publisher's own probes (SPEC 11.3) */
+	FAILOVER_MS = MINUTE,     /* to withdraw a dead relay via the member's card (SPEC 11.6) */
+	WITHDRAW_MS = 4 * MINUTE, /* to withdraw it via the publisher's probes (SPEC 11.3) */
 	FLAP_CHECK_MS = 4 * SECOND,
-	CANARY_WITHDRAW_MS = 10 * MINUTE, /* a relay that refuses or swallows (SPEC 11.5) */
-	MEMORY_MS = DAY,                  /* a member goes on selecting a relay that it misses (SPEC 9.8) */
+	CANARY_WITHDRAW_MS = 10 * MINUTE, /* to withdraw a relay that loses mail (SPEC 11.5) */
+	MEMORY_MS = DAY,                  /* an offline relay stays selected (SPEC 9.8) */
 	USELESS_CHECKS_MAX = 1,           /* consecutive checks at which a useless address may be published */
 };
 
@@ -23,24 +23,24 @@ struct checker {
 	/* Samples for checker_byzantine_share(). */
 	struct exposure {
 		double byzantine, total;
-		unsigned deferred; /* checks at which no address worked: that mail comes with the next */
+		unsigned deferred; /* checks with no working address; they weight the next sample */
 	} exposure[WORLD_DOMAINS_MAX];
 
-	/* For how many consecutive checks each address was published in vain. */
+	/* Number of consecutive checks at which each address was published but unusable. */
 	uint8_t useless[WORLD_PUBLISHERS][POOLS_MAX][WORLD_DOMAINS_MAX][INTERNET_SIZE];
 
 	/* When each publisher was last sure to have the cards that make a node a relay of a member. */
 	int64_t known_ms[WORLD_PUBLISHERS][WORLD_NODES_MAX][WORLD_NODES_MAX];
 };
 
-/* The name of a domain's home in one publisher's zone. */
+/* A home's MX host as it appears in one publisher's zone. */
 struct name_view {
 	const struct node *publisher;
 	unsigned pool;
 	const struct domain *domain;
 	struct domain_name host;
 	struct address_set addresses;
-	bool heard[WORLD_NODES_MAX]; /* by the publisher, see find_heard() */
+	bool heard[WORLD_NODES_MAX]; /* gossip from that node reaches the publisher */
 };
 
 static struct name_view view_name(
@@ -62,7 +62,7 @@ static enum excuse either(enum excuse first, enum excuse second)
 	return first != EXCUSE_NONE ? first : second;
 }
 
-/* Excuses a publisher that has not been able to write zones for long, or is relearning what it has lost. */
+/* Excuses a publisher that was recently unable to write zones or is recovering lost state. */
 static enum excuse excuse_frozen(const struct world *world, const struct node *publisher)
 {
 	bool is_frozen = frozen_until_ms(publisher) >= world->now_ms - RECOVERY_MS;
@@ -70,7 +70,9 @@ static enum excuse excuse_frozen(const struct world *world, const struct node *p
 	return publisher->has_lost_disk || is_frozen ? EXCUSE_ZONE_FROZEN : EXCUSE_NONE;
 }
 
-/* Also excuses one that cannot probe, that has lost its own address, or that blocks somebody. */
+/*
+ * Like excuse_frozen(), but also excuses a publisher that cannot probe, lost its address or blocks a member.
+ */
 static enum excuse excuse_publisher(const struct world *world, const struct node *publisher)
 {
 	int64_t since_ms = world->now_ms - RECOVERY_MS;
@@ -92,7 +94,7 @@ static enum excuse excuse_unheard(
 	                                                                           : EXCUSE_NO_GOSSIP;
 }
 
-/* Excuses `relay` unless it can carry the domain's mail, and the member and the MX ask it to. */
+/* Excuses `relay` unless it is both configured and able to carry the domain's mail. */
 static enum excuse excuse_new_relay(
         const struct world *world, const struct node *relay, const struct domain *domain)
 {
@@ -105,7 +107,7 @@ static enum excuse excuse_new_relay(
 	return selects_all_offers(world, domain->home) ? EXCUSE_NONE : EXCUSE_TOO_MANY_RELAYS;
 }
 
-/* Also excuses it while the operators' configuration has not settled. */
+/* Like excuse_new_relay(), but also excuses domain moves and recent configuration changes. */
 static enum excuse excuse_relay(
         const struct world *world, const struct node *relay, const struct domain *domain)
 {
@@ -130,7 +132,7 @@ static enum excuse excuse_silence(
 typedef enum excuse relay_excuse_fn(
         const struct world *world, const struct node *relay, const struct domain *domain);
 
-/* Applies `excuse_one` to each domain that the home claims: canaries go to all, and it has only one name. */
+/* Applies `excuse_one` to all of the home's domains, since they share one MX host and all get canaries. */
 static enum excuse excuse_any_domain(const struct world *world, const struct node *relay,
         const struct domain *domain, relay_excuse_fn *excuse_one)
 {
@@ -144,7 +146,7 @@ static enum excuse excuse_any_domain(const struct world *world, const struct nod
 	return excuse;
 }
 
-/* Excuses `relay` unless the member has no cause to leave it out, and the publisher has both their cards. */
+/* Excuses an unlisted `relay` if the member has reason to withdraw it or the publisher may lack a card. */
 static enum excuse excuse_absence(
         const struct world *world, const struct name_view *view, const struct node *relay)
 {
@@ -152,16 +154,16 @@ static enum excuse excuse_absence(
 	        either(excuse_unheard(world, view, view->domain->home), excuse_unheard(world, view, relay)));
 }
 
-/* --- Nobody else takes or stops a member's mail --- */
+/* --- Third parties cannot intercept or block a member's mail --- */
 
-/* Returns true if the operators mean the honest `relay` to be a relay of `member`, which it may be itself. */
+/* Returns true if `relay` is honest and configured to relay for `member`. They may be the same node. */
 static bool is_honest_relay_of(const struct node *relay, const struct node *member)
 {
 	return !relay->is_byzantine && relay->relays && relay->public.length > 0 &&
 	       (relay == member || nodes_are_friends(relay, member)) && !member->denies[relay->index];
 }
 
-/* Returns true if `relay` has left, or has parted from the member, who may not have heard of that. */
+/* Returns true if `relay` left or removed the member, but the member may still count it as a relay. */
 static bool may_pass_for_relay_of(const struct node *relay, const struct node *member)
 {
 	return (relay->has_left || (relay->relays && relay->parted_ms[member->index] > 0)) &&
@@ -220,8 +222,8 @@ static void check_relays_published(
 }
 
 /*
- * Returns true if the publisher has cards that make `relay` a relay of the member: honest members bring them
- * now, or have brought them since any operator last changed anything. They may be out of date.
+ * Returns true if the publisher has cards, possibly stale, showing that `relay` serves the member. That
+ * requires an honest gossip path, either now or at some point since the last configuration change.
  */
 static bool knows_relay(struct world *world, const struct name_view *view, const struct node *relay)
 {
@@ -236,9 +238,8 @@ static bool knows_relay(struct world *world, const struct name_view *view, const
 }
 
 /*
- * The central promise: while fewer than half of the relays are hostile or broken, one of the others is in
- * DNS. It holds while the member is away, and whatever is withheld, delayed or frozen on the way to the
- * publisher.
+ * Checks the main guarantee: if most relays work, at least one working relay is in DNS. This must hold even
+ * while the member is offline or gossip to the publisher is delayed or withheld.
  */
 static void check_no_minority_has_all(struct world *world, const struct name_view *view)
 {
@@ -284,7 +285,7 @@ static void check_byzantine_addresses(struct world *world, const struct name_vie
 		        addresses, member->name, view->publisher->name, member->name, friends);
 }
 
-/* --- Relays that cannot work leave DNS --- */
+/* --- Failed relays are withdrawn from DNS --- */
 
 /* Excuses the publisher unless it knows that half of the member's relays would remain (SPEC 10.4). */
 static enum excuse excuse_withdrawal(const struct world *world, const struct name_view *view)
@@ -302,14 +303,14 @@ static enum excuse excuse_withdrawal(const struct world *world, const struct nam
 	return working > 0 && 2 * working >= count_relays(world, member) ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
 }
 
-/* Returns true if `node` has a route for the domain, or is its home, and so could be under its name. */
+/* Returns true if `node` could be listed for the domain: it is a relay and has a route or is the home. */
 static bool could_be_published(const struct node *node, const struct domain *domain)
 {
 	return node->relays && node->public.length > 0 &&
 	       (node == domain->home || node->mta.accepts_since_ms[domain->index] > 0);
 }
 
-/* Returns true if one of the domain's relays, or an address under its name, is of no use now. */
+/* Returns true if any of the domain's relays or published addresses is currently unusable. */
 static bool has_useless_address(struct world *world, const struct name_view *view)
 {
 	bool has_one = false;
@@ -325,7 +326,7 @@ static bool has_useless_address(struct world *world, const struct name_view *vie
 	return has_one;
 }
 
-/* Returns true if a fault of the machine at `address` has begun too recently for anybody to act on it. */
+/* Returns true if the machine at `address` failed too recently to have been withdrawn. */
 static bool has_just_failed(struct world *world, const struct address *address)
 {
 	const struct node *node = node_at_public(world, address);
@@ -348,7 +349,7 @@ static void check_useless_addresses(struct world *world, const struct name_view 
 	for (unsigned i = 0; i < view->addresses.count && applies; i++) {
 		const struct address *address = &view->addresses.list[i];
 		uint8_t slot = address->bytes[ADDRESS_V4_BYTES - 1];
-		/* It counts itself as reached, and nobody else's word decides. Senders go on to the next. */
+		/* A publisher always considers itself reachable. Senders just try the next address. */
 		bool is_own_blocked = address_compare(address, &publisher->public) == 0 &&
 		                      node_has_fault(world, publisher, FAULT_SMTP_IN_BLOCKED);
 
@@ -391,7 +392,7 @@ static void check_failover(struct world *world, const struct name_view *view, co
 		        view->domain->home->name, view->publisher->name);
 }
 
-/* Even while the member is away, a publisher leaves out a dead relay, if half of all work and are listed. */
+/* A publisher must withdraw a dead relay even if the member is offline, provided that half still work. */
 static void check_dead_relay(struct world *world, const struct name_view *view, const struct node *dead)
 {
 	unsigned reached = 0;
@@ -412,7 +413,7 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 		        view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
 }
 
-/* A relay that refuses or swallows must leave DNS, also the member's own, and also one of two. */
+/* A relay that rejects or discards mail must be withdrawn, even the member's own or one of only two. */
 static void check_broken_relay(struct world *world, const struct name_view *view, const struct node *broken)
 {
 	if (broken->public.length == 0 || !mta_is_reachable(world, broken) ||
@@ -444,7 +445,7 @@ static bool uses_the_mesh(const struct world *world, const struct domain *domain
 
 typedef void name_check_fn(struct world *world, const struct name_view *view, const struct node *subject);
 
-/* Runs `check` on the name of each honest domain's home, in each zone. */
+/* Runs `check` on every honest home's MX host in every zone. */
 static void check_all_names(struct world *world, name_check_fn *check, const struct node *subject)
 {
 	for (unsigned i = 0; i < WORLD_PUBLISHERS * world->pool_count; i++) {
@@ -519,9 +520,9 @@ void checker_on_relay_fault(struct world *world, struct node *node, enum fault f
 	schedule_in(world, CANARY_WITHDRAW_MS, on_relay_fault_lasts, node, fault);
 }
 
-/* --- The Byzantine share of a name --- */
+/* --- The Byzantine share of an MX host's addresses --- */
 
-/* Samples the name as senders find it: at each name server that answers, even from an old copy. */
+/* Samples the MX host as senders see it, on every responding name server, including stale ones. */
 static void sample_exposure(struct world *world, const struct domain *domain)
 {
 	struct exposure *exposure = &world->checker->exposure[domain->index];

@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Invariants that are checked while a seed runs. They compare what the name servers and MTAs answer with
- * what the operators have configured, and never with what a card or a core claims.
+ * Invariants checked while a seed runs. They compare DNS and MTA behavior with the operators' configuration,
+ * never with what a card or core claims.
  *
- * The central promise is that nobody can take or stop all of a member's mail while fewer than half of its
- * relays are hostile or broken. That is judged with any cards that the publisher may have, however old. Where
- * honest members carry the news, the checker asks for more, in terms that do not depend on how an attack
- * works:
+ * The main guarantee is that no one can intercept or block all of a member's mail while fewer than half of
+ * its relays are hostile or broken. It must hold even if the publisher's cards are stale. When gossip has an
+ * honest path, these stronger properties must also hold, whatever the attack:
  *
- *   1. A healthy honest relay accepts the member's mail, whatever any third party does.
- *   2. That relay is under the member's name at each publisher that can probe.
- *   3. Byzantine addresses under the name are no more than the member's Byzantine friends.
- *   4. A relay that cannot work leaves DNS, provided that half remain (SPEC 10.4).
+ *   1. A healthy honest relay accepts the member's mail.
+ *   2. Every publisher that can probe lists that relay for the member's MX host.
+ *   3. The MX host has no more Byzantine addresses than the member has Byzantine friends.
+ *   4. A failed relay is withdrawn from DNS, provided that half of the relays remain (SPEC 10.4).
  *
- * It also checks that no name is empty (SPEC 10.5), and that a newcomer's mail arrives minutes after the last
- * setup step.
+ * In addition, every MX host has an address (SPEC 10.5), and a new member's mail arrives within minutes of
+ * its last setup step.
  */
 #pragma once
 
@@ -23,19 +22,17 @@
 /* Starts the periodic checks. rules.h has the list. */
 void checker_init(struct world *world);
 
-/* Schedules the check that a node which has just lost power leaves DNS in time. */
+/* Schedules checks that a node that just lost power is withdrawn from DNS in time. */
 void checker_on_power_off(struct world *world, struct node *node);
 
-/* Checks for a minute that no relay leaves DNS or goes on deferring because a node has been silent for a
- * moment. */
+/* Checks for one minute that a brief VPN stall causes no withdrawals or lasting deferrals. */
 void checker_on_silence(struct world *world);
 
-/* Schedules the checks that a relay which has just begun to refuse or swallow mail leaves DNS in time. */
+/* Schedules checks that a relay that started rejecting or discarding mail is withdrawn in time. */
 void checker_on_relay_fault(struct world *world, struct node *node, enum fault fault);
 
-/* Checks that no pool has the address of a relay that now gives up port 25, as `meshctl leave` has allowed.
- */
+/* Checks that no pool still lists a relay when it releases port 25 after `meshctl leave`. */
 void checker_on_undo(struct world *world, const struct node *node);
 
-/* Returns which part, from 0 to 1, of the domain's working MX addresses was Byzantine over the whole run. */
+/* Returns the fraction of the domain's working MX addresses that were Byzantine, averaged over the run. */
 double checker_byzantine_share(const struct world *world, const struct domain *domain);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A test that the simulator's operators use each command of meshctl that can change state. Faults hide in
- * the commands that nobody types. A new command needs a row here: the incident in which it is typed, or the
- * reason why the simulator would learn nothing from it.
+ * Checks that the simulator exercises every meshctl command that changes state. A new command needs a row
+ * here, giving either the incident that runs it or the reason it is not simulated.
  */
 #include <string.h>
 
@@ -18,7 +17,7 @@
 
 static const struct use {
 	const char *command;
-	const char *incident; /* as --only names it */
+	const char *incident; /* name, as passed to --only */
 	const char *reason;   /* if there is no incident */
 } uses[] = {
         {"check", .incident = "check"},
@@ -33,8 +32,10 @@ static const struct use {
 
         {"init", .reason = "it is no incident: each member types it once, among the setup steps"},
         {"key", .reason = ONLY_READS},
-        /* Of its parts, relay and mx-key. No core decides by the others, or the world has no model of them:
-         * nobody sends mail through an exit. */
+        /*
+         * Covers only `setup relay` and `setup mx-key`. The other subcommands don't affect the core or, like
+         * outbound mail, are not modeled.
+         */
         {"setup", .incident = "leave"},
         {"undo", .incident = "leave"},
         {"config get", .reason = ONLY_READS},

@@ -9,7 +9,7 @@
 
 enum {
 	RESTART_MS = 3 * SECOND,
-	LEAVE_WAIT_MS = 11 * MINUTE, /* `leave` asks for ten */
+	LEAVE_WAIT_MS = 11 * MINUTE, /* `leave` tells the operator to wait ten minutes */
 	SMALL_QUOTA_MESSAGES = 3,
 };
 
@@ -26,7 +26,9 @@ static void on_server_start(struct world *world, void *subject, uint64_t unused)
 	node_hint_server(world, subject, true);
 }
 
-/* Unlike a fault, this lets meshd say farewell, and see that its servers stop and start. */
+/*
+ * Stops a service cleanly. Unlike with a fault, meshd notifies its peers and sees its servers stop and start.
+ */
 static void stop_service_for(struct world *world, struct node *node, int64_t duration_ms)
 {
 	static const enum fault services[] = {
@@ -55,7 +57,7 @@ static void stop_service(struct world *world, struct node *node)
 
 /* --- queue --- */
 
-/* Returns a message in the queue of any relay, or NULL. These commands mean nothing at an empty queue. */
+/* Returns any queued message, or NULL. Used to aim the queue commands at a nonempty queue. */
 static const struct mail *find_queued_mail(const struct world *world)
 {
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
@@ -141,7 +143,7 @@ static void set_spare_pool(struct world *world, void *subject, uint64_t has_it)
 	node_reload(world, node);
 }
 
-/* Adds a pool too early: it is not delegated, and nobody else has it. */
+/* Adds a pool prematurely, before it is delegated or known to other members. */
 static void add_pool(struct world *world, struct node *node)
 {
 	if (node->publishes || world->pool_count == POOLS_MAX)
@@ -194,7 +196,7 @@ static void add_route(struct world *world, struct node *node)
 
 /* --- leave, undo, setup --- */
 
-/* `undo relay`: the operator's own server gets port 25 back, and refuses the friends' mail. */
+/* `undo relay`: port 25 returns to the operator's mail server, which rejects friends' mail. */
 static void undo_relay(struct world *world, struct node *node)
 {
 	trace(world, node, "undoes its relay");
@@ -206,7 +208,7 @@ static void undo_relay(struct world *world, struct node *node)
 	node_reload(world, node);
 }
 
-/* Types `leave` until it no longer waits for a static MX, and then follows its steps. */
+/* Reruns `leave` until no static MX points to the node, then follows the printed steps. */
 static void on_leave_step(struct world *world, void *subject, uint64_t departure)
 {
 	struct node *node = subject;

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Operators who type the further commands of meshctl: they part from friends, leave, hold queues, stop
- * services and try settings. All but a parting is taken back before the seed's faults end.
+ * Incidents for the meshctl commands that operators.c does not cover: removing friends, leaving, holding
+ * queues, stopping services and changing settings. All except friend removal are undone by `heal_ms`.
  *
- * These incidents have a clock and random numbers of their own. So a seed with --plain, which lacks them,
- * keeps its story when a row is added here. tests/simulation/command_coverage.c says which incident stands
- * for which command.
+ * They use a separate schedule and random stream, so adding one does not change the events in a --plain seed.
+ * command_coverage.c maps commands to incidents.
  */
 #pragma once
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Fast stand-ins for the functions of libsodium that would take most of a simulation's time. The linker puts
- * them in place of the real ones (--wrap, see meson.build).
+ * Fast stubs for the libsodium functions that would dominate the run time, linked in with --wrap (see
+ * meson.build).
  *
- * They are built on one cheap hash, and keep what a core relies on: both ends of a handshake agree, and
- * altered, repeated or reordered bytes are refused. They are not secure: they hide nothing, and anybody
- * could forge a signature. byzantine.c does not use that.
+ * They use one cheap hash and preserve what the core relies on: both ends of a handshake agree, and altered,
+ * replayed or reordered data is rejected. They are not secure: nothing is encrypted and signatures can be
+ * forged, although byzantine.c does not exploit this.
  */
 #include <stdbool.h>
 #include <stdint.h>

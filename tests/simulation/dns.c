@@ -68,7 +68,7 @@ struct domain_name member_host(const struct world *world, unsigned pool, const u
 {
 	struct domain_name host;
 
-	/* The checkers ask so often that snprintf() would show in a profile. The pools' names are short. */
+	/* Avoids snprintf() on this hot path. Pool names are short enough to fit. */
 	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), zone_name(world, pool));
 	return host;
 }
@@ -351,7 +351,7 @@ const struct internet_host *dns_find_taken_address(
 
 /* --- Resolvers --- */
 
-/* Returns the cache entry for a question; a new entry has expired. */
+/* Finds or creates the cache entry for a query. New entries start out expired. */
 static struct cache_entry *cache_get(struct world *world, unsigned index, const char *name, bool is_mx)
 {
 	struct resolver *resolver = &world->resolvers[index];
@@ -392,7 +392,7 @@ enum dns_status resolve_mx(
 	return entry->status;
 }
 
-/* Returns the answer of the first name server that gives one, trying them from a random one on. */
+/* Tries each name server, starting from a random one, and returns the first answer. */
 static enum dns_status query_zone(
         struct world *world, unsigned zone, const char *host, struct address_set *out)
 {

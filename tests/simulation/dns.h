@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Public DNS. Owners set the MX records of their domains by hand. Each publisher's name server keeps a copy
- * of the last zone that its core wrote, and serves it also while that core is down. Senders use caching
- * resolvers, which try one name server after the other.
+ * Models public DNS. Owners edit their MX records by hand. Each publisher's name server serves the last zone
+ * that its core wrote, even while the core is down. Senders use caching resolvers, which try the name servers
+ * in turn.
  */
 #pragma once
 
@@ -11,7 +11,7 @@
 /* The MX host of the provider that has a domain's mailboxes before its owner joins. */
 #define PROVIDER_MX "mx.provider.example"
 
-/* The zone of the members' names in a community without a pool. Its name servers always answer. */
+/* The zone for members' MX hosts when there is no pool. Its name servers never fail. */
 #define STATIC_ZONE "by-hand.example"
 
 enum {
@@ -27,7 +27,7 @@ struct address_set {
 	struct address list[ADDRESS_SET_MAX];
 	unsigned count;
 	int64_t ttl_ms;
-	const struct node *publisher; /* whose name server gave them; NULL: they are set by hand */
+	const struct node *publisher; /* source of the answer; NULL for static records */
 };
 
 struct mx_set {
@@ -38,23 +38,25 @@ struct mx_set {
 /* Creates the resolvers. */
 void dns_init(struct world *world);
 
-/* Returns the number of zones that have the members' names: the pools, or else STATIC_ZONE. */
+/* Returns the number of zones containing members' MX hosts: one per pool, or just STATIC_ZONE. */
 unsigned dns_zone_count(const struct world *world);
 
 /* Returns KEY16.ZONE for `key` in the zone with that index (SPEC 3.4, 9.10). */
 struct domain_name member_host(const struct world *world, unsigned pool, const uint8_t key[KEY_SIZE]);
 
-/* Returns the index of the pool that `node` has named. Reports a violation if there is no such pool. */
+/* Returns the index of pool `name`. Reports a violation by `node` if there is no such pool. */
 unsigned pool_index(struct world *world, const struct node *node, const char *name);
 
 /* Adds an MX record to a domain that has fewer than WORLD_MX_MAX. */
 void domain_add_mx(struct world *world, struct domain *domain, unsigned preference, const char *host);
 
-/* Returns true if one of the domain's MX hosts is the name of `node`, in any pool. */
+/* Returns true if one of the domain's MX records points to the node's MX host, in any pool. */
 bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node);
 
-/* Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would refuse the zone,
- * or if it has another's DNSKEY that no DS names. */
+/*
+ * Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would reject the zone or it
+ * contains another member's DNSKEY without a matching DS.
+ */
 void served_zone_load(struct world *world, struct node *node, const struct effect *effect);
 
 /* Writes the key with which `node` signs the pools. */
@@ -74,26 +76,26 @@ const struct served_zone *pool_server_zone(
         struct world *world, unsigned pool, const struct pool_server *server);
 
 /*
- * Asks the name server number `index`, below WORLD_PUBLISHERS, of a zone for the A records of `host`. `out`
- * is empty unless the result is DNS_OK.
+ * Queries the zone's name server `index` (below WORLD_PUBLISHERS) for the A records of `host`. `out` is empty
+ * unless the result is DNS_OK.
  */
 enum dns_status dns_query_server(
         struct world *world, unsigned zone, unsigned index, const char *host, struct address_set *out);
 
 /*
- * Returns an address that the name server number `index` gives for the name of `member`, in any
- * zone, although an unrelated MTA has taken it over from an honest member. NULL: there is none.
+ * Returns an address that name server `index` still lists for `member`, in any zone, after it was reassigned
+ * from an honest member to an unrelated MTA. Returns NULL if there is none.
  */
 const struct internet_host *dns_find_taken_address(
         struct world *world, unsigned index, const struct node *member);
 
-/* Returns true if a name server of the first zone runs at the address that the parent zone has. */
+/* Returns true if any name server for the first zone is up at its delegated address. */
 bool dns_zone_is_up(struct world *world);
 
 /* Returns true if `address` is in the set. */
 bool address_set_contains(const struct address_set *set, const struct address *address);
 
-/* Ask the resolver with that index for MX and for A records. `out` is valid on DNS_OK only. */
+/* Look up MX or A records through the given resolver. `out` is valid only on DNS_OK. */
 enum dns_status resolve_mx(
         struct world *world, unsigned resolver, const struct domain *domain, struct mx_set *out);
 enum dns_status resolve_host(

@@ -10,7 +10,7 @@
 
 enum {
 	RESTART_MS = 5 * SECOND,  /* systemd restarts meshd */
-	SILENCE_MS = 20 * SECOND, /* that takes no relay out of DNS (SPEC 11.3) */
+	SILENCE_MS = 20 * SECOND, /* too short to cause a withdrawal (SPEC 11.3) */
 	MTA_RESTART_MS = 3 * MINUTE,
 	FORGERY_MS = 10 * MINUTE,
 };
@@ -63,7 +63,7 @@ static void stop_vpn(struct world *world, struct node *node)
 	node_inject_fault(world, node, FAULT_VPN_DOWN, random_duration(world));
 }
 
-/* It counts as no fault, so all checks treat the node as healthy. */
+/* Drops VPN packets briefly. This is not recorded as a fault, so the checks treat the node as healthy. */
 static void fall_silent(struct world *world, struct node *node)
 {
 	if (world->silent_until_ms > world->now_ms - MINUTE)
@@ -81,7 +81,7 @@ static void filter_port_25(struct world *world, struct node *node)
 	node_inject_fault(world, node, kinds[random_index(world, COUNT_OF(kinds))], duration_ms);
 }
 
-/* A blocklist that lists everybody, a dead content filter, a rule that discards too much. */
+/* Makes the relay reject or discard mail, as a runaway blocklist or broken content filter would. */
 static void break_relay_rules(struct world *world, struct node *node)
 {
 	enum fault fault = random_chance(world, 50) ? FAULT_RELAY_REFUSES : FAULT_RELAY_SWALLOWS;
@@ -126,7 +126,7 @@ static void isolate_publishers(struct world *world, struct node *node)
 	}
 }
 
-/* Destroys all that programs have written. The operator has a backup of the configuration and the key. */
+/* Wipes all state and queued mail. The operator restores the configuration and key from a backup. */
 static void lose_disk(struct world *world, struct node *node)
 {
 	struct mail_log *log = world->mail;
@@ -155,7 +155,7 @@ static void restore_backup(struct world *world, struct node *node)
 	node->has_lost_disk = true;
 	node->reset_ms = world->now_ms;
 	world->edited_ms = max_ms(world->edited_ms, node->fault_until_ms[FAULT_AGENT_DOWN]);
-	/* The core may have forgotten whose a route is. Its mail then waits for the MTA's own retry. */
+	/* The core may forget who owns a route, leaving its mail to the MTA's normal retry schedule. */
 	for (unsigned i = 0; i < log->pending_count; i++)
 		log->pending[i]->was_held |= log->pending[i]->holder == node;
 }
@@ -179,7 +179,7 @@ static void break_dns(struct world *world, struct node *node)
 	}
 }
 
-/* Tells the members, but not the senders, that some domain belongs to `node` or to an outsider. */
+/* Spoofs a random domain's MX to point to `node` or an outsider. Only members see it, not senders. */
 static void forge_dns(struct world *world, struct node *node)
 {
 	struct domain *domain = random_domain(world);

@@ -10,20 +10,21 @@
 
 enum {
 	LINK_END_MS = 30 * MINUTE,
-	PUBLISHER_LINK_END_MS = 4 * HOUR, /* it keeps a route for as long as senders may come (SPEC 8.5) */
+	/* a publisher keeps routes while senders may use them (SPEC 8.5) */
+	PUBLISHER_LINK_END_MS = 4 * HOUR,
 	RED_MS = 15 * MINUTE,
 };
 
-/* The record of two honest members, in one direction. */
+/* State for an ordered pair of honest members. */
 struct pair {
-	int64_t connected_ms; /* when they last had a sure session */
-	bool has_heard;       /* since then the first had time to learn that the second has removed it */
-	int64_t idle_ms;      /* for how long they have been parted and undisturbed, with nothing queued */
+	int64_t connected_ms; /* when they were last known to be connected */
+	bool has_heard;       /* the first has had time to learn that the second removed it */
+	int64_t idle_ms;      /* fault-free time since the removal with nothing queued */
 };
 
 struct records {
 	struct pair pairs[WORLD_NODES_MAX][WORLD_NODES_MAX];
-	int64_t pathless_ms[WORLD_NODES_MAX]; /* for how long the member could know that it has no path */
+	int64_t pathless_ms[WORLD_NODES_MAX]; /* time detectably cut off from the publishers */
 };
 
 static bool has_removed(const struct node *node, const struct node *other)
@@ -36,7 +37,7 @@ static bool is_blocked(const struct node *a, const struct node *b)
 	return a->blocks[b->index] || b->blocks[a->index];
 }
 
-/* Returns true if no fault, block or change of the configuration has come between the two of late. */
+/* Returns true if neither node was recently affected by a fault, block or configuration change. */
 static bool are_undisturbed(const struct world *world, const struct node *a, const struct node *b)
 {
 	int64_t since_ms = world->now_ms - RECOVERY_MS;
@@ -46,14 +47,14 @@ static bool are_undisturbed(const struct world *world, const struct node *a, con
 	       max_ms(a->configured_ms, b->configured_ms) <= since_ms;
 }
 
-/* Excuses two whose pins or records may be out of date. No session will ever bring them new ones. */
+/* Excuses a pair whose TLS pins or state may be stale, since they have no session left to refresh them. */
 static enum excuse excuse_stale(const struct pair *pair, const struct node *a, const struct node *b)
 {
 	return max_ms(a->reset_ms, b->reset_ms) > pair->connected_ms - RECOVERY_MS ? EXCUSE_RESET_APART
 	                                                                           : EXCUSE_NONE;
 }
 
-/* --- Two who have parted --- */
+/* --- Former friends --- */
 
 static void check_nothing_more_is_queued(
         struct world *world, const struct pair *pair, const struct node *relay, const struct node *home)
@@ -135,7 +136,7 @@ static void mark_linked(const struct world *world, const struct node *node, bool
 	}
 }
 
-/* Returns true if `node` knows which of its friends have ended the friendship. A block says nothing. */
+/* Returns true if `node` knows which of its friends have dropped it. Blocks are never announced. */
 static bool knows_its_friends(
         const struct world *world, const struct records *records, const struct node *node)
 {
@@ -149,7 +150,7 @@ static bool knows_its_friends(
 	return true;
 }
 
-/* Excuses a member that does not hear all whom it is `linked` to, or hears old news from them. */
+/* Excuses a member whose gossip from the `linked` nodes may be missing or stale. */
 static enum excuse excuse_pathless(const struct world *world, const struct records *records,
         const struct node *member, const bool linked[WORLD_NODES_MAX])
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * What must hold when a friendship ends (SPEC 7.6): nothing more is queued, what is queued can still be
- * delivered, and then the link of a managed VPN ends. Whoever has lost the path to the publishers sees red.
+ * Invariants for friend removal (SPEC 7.6): no new mail is queued, queued mail can still be delivered, and
+ * the managed VPN link is then removed. A member left with no path to a publisher must report a failure.
  */
 #pragma once
 

@@ -87,8 +87,7 @@ static void look_for_friends_later(struct world *world)
 
 /* --- friend remove --- */
 
-/* Does what `meshctl vpn-monitor` does for a former friend. No seed lasts for the 16 days of its other rule.
- */
+/* Removes a former friend's link as `meshctl vpn-monitor` does. Its 16-day timeout outlasts any seed. */
 static void on_vpn_monitor(struct world *world, void *subject, uint64_t index)
 {
 	struct node *node = subject;
@@ -108,7 +107,7 @@ static void on_friend_remove(struct world *world, void *subject, uint64_t index)
 {
 	struct node *node = subject, *other = &world->nodes[index];
 
-	if (!node->friends[index] || node->planned_friends[index]) /* or they have made up */
+	if (!node->friends[index] || node->planned_friends[index]) /* already removed, or being re-added */
 		return;
 	trace(world, node, "removes the friend %s", other->name);
 	node->friends[index] = node->denies[index] = false;
@@ -149,8 +148,7 @@ void friend_removals_forward_queue(struct world *world, struct node *node)
 	}
 }
 
-/* Mail that is still queued now is stranded. The rule nothing-stranded has judged whether that was needless.
- */
+/* Forwards any mail that is still stranded. The nothing-stranded rule checks whether that was avoidable. */
 static void on_last_resort(struct world *world, void *subject, uint64_t index)
 {
 	struct node *relay = subject;
@@ -161,7 +159,7 @@ static void on_last_resort(struct world *world, void *subject, uint64_t index)
 	forward_queue(world, relay, &world->nodes[index]);
 }
 
-/* The other operator types the command at once, or hours later, or never. */
+/* Removes `other` as a friend of `node`. The other operator follows suit immediately, later or never. */
 static void part(struct world *world, struct node *node, struct node *other)
 {
 	node->planned_friends[other->index] = other->planned_friends[node->index] = false;

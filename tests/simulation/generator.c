@@ -14,7 +14,7 @@
 
 enum {
 	DOCUMENTS_MAX = 256,
-	NEW_ENTRIES_MAX = 512, /* that one edit adds to a list; repeated edits go further */
+	NEW_ENTRIES_MAX = 512, /* per edit; repeated edits can grow a list further */
 	JUNK_LENGTH_MAX = 200,
 };
 
@@ -83,7 +83,7 @@ static uint64_t generate_number(struct world *world, uint64_t max)
 	return number <= max && random_chance(world, 70) ? number : random_magnitude(world, max);
 }
 
-/* Writes a known key or pin, or one that agrees with it up to a random byte. */
+/* Writes a known key or pin, sometimes with a random suffix replaced. */
 static void generate_key(struct generator *generator, uint8_t out[KEY_SIZE])
 {
 	struct world *world = generator->world;
@@ -111,7 +111,7 @@ static struct address generate_address(struct world *world)
 		return node->vpn;
 	case 1:
 		return node->public.length > 0 ? node->public : node->vpn;
-	case 2: /* one that a member has, or once had */
+	case 2: /* a member's current or former address */
 		return internet_address(1 + random_index(world, world->last_public));
 	case 3:
 		return internet_address(
@@ -124,7 +124,7 @@ static struct address generate_address(struct world *world)
 	}
 }
 
-/* Writes a real domain, a subdomain of one, or one that belongs to nobody in this world. */
+/* Writes a member's domain, a subdomain of one, or an unrelated domain. */
 static void generate_domain(struct world *world, char *out, size_t size)
 {
 	const char *known = random_domain(world)->name;
@@ -313,7 +313,10 @@ static struct bytes edit_list(struct generator *generator, struct bytes list, si
 	return entries_join(generator, &entries, max);
 }
 
-/* The schema does not say what a byte string holds. It is a document, or a list with one of these sizes. */
+/*
+ * The schema does not describe a byte string's contents, so guess: a document or a list of fixed-size
+ * entries.
+ */
 static struct bytes mutate_binary(struct generator *generator, struct bytes value, size_t max)
 {
 	static const size_t entry_sizes[] = {KEY_SIZE, KEY16_SIZE, REACHED_ENTRY_SIZE};
@@ -346,7 +349,7 @@ static void store_number(void *at, size_t size, uint64_t number)
 		*(uint8_t *)at = (uint8_t)number;
 }
 
-/* Fills a field of fixed size with a key, cut short or continued with random bytes. */
+/* Fills a fixed-size field with a key, truncated or padded with random bytes. */
 static uint8_t *fill_fixed(struct generator *generator, uint8_t *out, size_t size)
 {
 	uint8_t key[KEY_SIZE];
@@ -378,7 +381,7 @@ void generator_mutate(struct generator *generator, const struct field *field, vo
 	case FIELD_UINT:
 		store_number(at, field->size, generate_number(world, field->max));
 		break;
-	case FIELD_ENUM: /* also the first value of a later version */
+	case FIELD_ENUM: /* includes one value past the known range */
 		store_number(at, field->size, 1 + random_index(world, (unsigned)field->max));
 		break;
 	case FIELD_FLAG:
@@ -424,7 +427,7 @@ void generator_mutate(struct generator *generator, const struct field *field, vo
 	case FIELD_NAMES:
 	case FIELD_BUFFER:
 	case FIELD_LIST:
-		INVARIANT(false); /* an owned field in MessagePack */
+		INVARIANT(false); /* these types never appear on the wire */
 	}
 }
 

@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Generates what Byzantine members say, from the wire schema (proto/wire/schema.h).
+ * Generates Byzantine documents and messages from the wire schema (proto/wire/schema.h).
  *
- * A list of known lies finds only known attacks. So the generator knows the type of each field, and nothing
- * of its meaning: a field that is added to the schema is covered at once. Uniformly random bytes would never
- * hit anything, so values come from a dictionary, as in a fuzzer: the members' keys and prefixes of them,
- * their addresses, names, domains and pins, and boundary values.
+ * Scripted lies would find only known attacks, so the generator works from field types alone and covers new
+ * fields automatically. Random bytes would rarely match anything, so values come from a fuzzer-style
+ * dictionary: members' keys, key prefixes, addresses, names, domains and pins, plus boundary values.
  *
- * Results fit the schema's types, but may break a rule that only the decoder knows. Callers decode them, and
- * try again.
+ * Results are well-typed but may still be rejected by the decoder, so callers decode them and retry.
  */
 #pragma once
 
 #include "proto/wire/schema.h"
 #include "tests/simulation/world.h"
 
-/* Zero-initialise it, and set `world`. */
+/* Zero-initialize, then set `world`. */
 struct generator {
 	struct world *world;
 	uint8_t (*keys)[KEY_SIZE]; /* of invented members; the real members' keys are in `world` */
@@ -30,7 +28,7 @@ struct generator {
 void generator_learn_key(struct generator *generator, const uint8_t key[KEY_SIZE]);
 void generator_learn_document(struct generator *generator, struct bytes document);
 
-/* Returns any document of the dictionary, or nothing. It is valid until the next one is learned. */
+/* Returns a random dictionary document, if any. It is valid until the next generator_learn_document(). */
 struct bytes generator_document(struct generator *generator);
 
 /* Changes one field of `record`. A list is edited or replaced; any other value is replaced. */
@@ -45,7 +43,7 @@ void generator_write_message(struct generator *generator, struct buffer *out);
 /* Returns the union of two lists of `entry_size` entries, sorted and without duplicates (SPEC 4.2). */
 struct bytes generator_merge(struct generator *generator, struct bytes a, struct bytes b, size_t entry_size);
 
-/* Returns the same for two lists of lines, each of which ends in a line feed. */
+/* Like generator_merge(), for lists of newline-terminated lines. */
 struct bytes generator_merge_lines(struct generator *generator, struct bytes a, struct bytes b);
 
 /* Frees the memory of all values that were generated or merged so far. */

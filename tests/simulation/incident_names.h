@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The names of the incidents, for a test that includes meshctl's headers. Those clash with world.h.
+ * Incident lookup for command_coverage.c, which cannot include world.h because it clashes with meshctl's
+ * headers.
  */
 #pragma once
 
 #include <stdbool.h>
 
-/* Returns true if --only knows an incident of this name. */
+/* Returns true if `name` is a valid incident for --only. */
 bool simulation_has_incident(const char *name);

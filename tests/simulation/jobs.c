@@ -103,7 +103,7 @@ static void audit_static_hosts(const struct job_call *call, const struct domain 
 	}
 }
 
-/* A domain has one name server here, and no MX host outside the pool that would refuse its mail. */
+/* Simulated domains have one name server and no external MX host that rejects their mail. */
 static void run_domain_audit(const struct job_call *call)
 {
 	const struct domain *domain = world_find_domain(call->world, call->request->zone);
@@ -191,7 +191,7 @@ static void check_copy(struct world *world, unsigned pool, struct zone_copy *cop
 	}
 }
 
-/* Now and then the answer is forged, to name the key of some other member, and does not validate. */
+/* Occasionally returns a forged DS for a random member's key, which fails validation. */
 static void run_pool_dnssec(const struct job_call *call)
 {
 	struct world *world = call->world;
@@ -245,7 +245,7 @@ static bool answers_probe(const struct node *relay, const struct relay_probe_req
 	return relay->is_byzantine || (knows_host && memcmp(relay->key, request->key, KEY_SIZE) == 0);
 }
 
-/* Returns the name with which the MTA at `address` greets `node`, or "" if there is no SMTP session. */
+/* Returns the host name in the SMTP banner that `node` sees at `address`, or "" if it cannot connect. */
 static struct domain_name find_banner(
         struct world *world, const struct node *node, const struct address *address)
 {
@@ -517,7 +517,7 @@ static void run_ingress_status(const struct job_call *call)
 	survey_domains(call->world, call->node, &call->result->ingress.report);
 }
 
-/* A home's server here delivers at once, and no operator lists messages. */
+/* Returns an empty result, for jobs whose subject is not modeled. */
 static void find_nothing(const struct job_call *call)
 {
 	(void)call;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Answers the jobs of proto/jobs.h from the models of DNS and of the MTAs, as meshd's workers do from the
- * real ones.
+ * Runs the jobs in proto/jobs.h against the DNS and MTA models, in place of meshd's workers.
  */
 #pragma once
 
@@ -11,5 +10,5 @@
 void job_run(
         struct world *world, struct node *node, const struct job_request *request, struct job_result *result);
 
-/* Returns for how long the job that gave `result` has waited in vain for another party, in ms. */
+/* Returns how long the job that produced `result` spent waiting for a timeout, in ms. */
 int64_t job_wait_ms(const struct job_result *result);

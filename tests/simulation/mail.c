@@ -21,7 +21,7 @@ enum {
 };
 
 enum {
-	FIRST_MESSAGE_MS = 30 * MINUTE, /* the founders need some minutes */
+	FIRST_MESSAGE_MS = 30 * MINUTE, /* gives the founders time to set up */
 	MESSAGE_GAP_MAX_MS = 4 * MINUTE,
 	MILD_GAP_MAX_MS = MINUTE,
 	FLUSH_SPREAD_MS = 10 * SECOND,
@@ -32,7 +32,7 @@ enum {
 struct targets {
 	struct target {
 		struct address address;       /* length 0: PROVIDER_MX */
-		const struct node *publisher; /* whose name server gave it */
+		const struct node *publisher; /* source of the DNS answer */
 		unsigned preference;
 	} list[MX_ADDRESS_LIMIT];
 	unsigned count;
@@ -158,7 +158,7 @@ bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
 	return mail->holder == NULL && mail->resolver == STALE_RESOLVER && world->has_stale_resolver;
 }
 
-/* Finds out why the name server of `publisher` still gives `host`, where an unrelated MTA runs. */
+/* Classifies why `publisher` still lists `host` after it was reassigned to an unrelated MTA. */
 static enum outcome explain_foreign_address(
         const struct world *world, const struct node *publisher, const struct internet_host *host)
 {
@@ -170,8 +170,7 @@ static enum outcome explain_foreign_address(
 	if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
 	        until_ms[FAULT_DISK_FULL] > noticed_ms || publisher->has_lost_disk)
 		return OUTCOME_FOREIGN_FROZEN;
-	/* Its name server is found at the new address once that is configured, a moment before the next zone.
-	 */
+	/* The name server becomes reachable at its new address just before it updates its zone. */
 	if (host->owner == publisher && publisher->configured_ms > noticed_ms)
 		return OUTCOME_FOREIGN_UNPROBED;
 	return can_probe_since(publisher, noticed_ms) ? OUTCOME_FOREIGN_OVERLOOKED : OUTCOME_FOREIGN_UNPROBED;
@@ -208,8 +207,7 @@ static enum smtp_reply send_to_target(struct world *world, struct mail *mail, co
 	return SMTP_REJECTED;
 }
 
-/* Returns true if there is no pool, and the owner has set the home's addresses, so that the MX is at fault.
- */
+/* Returns true if the static MX host has addresses, so a failed lookup must be a typo in the MX record. */
 static bool has_mistyped_static_mx(const struct world *world, const struct mail *mail)
 {
 	return world->pool_count == 0 && mail->domain->home->static_address_count > 0;
@@ -255,7 +253,7 @@ static void expire(struct world *world, struct mail *mail)
 	struct expiry_log *log;
 
 	if (relay == NULL ||
-	        world->queue_lifetime_ms == RELAY_QUEUE_LIFETIME_MS) { /* no fault lasts so long */
+	        world->queue_lifetime_ms == RELAY_QUEUE_LIFETIME_MS) { /* a bug: no fault lasts this long */
 		mail_finish(world, mail, relay, OUTCOME_EXPIRED);
 		return;
 	}
@@ -353,7 +351,7 @@ static void note_whether_heard(const struct world *world, const struct node *hom
 		world->mail->was_heard[home->index] |= heard[i] || world->pool_count == 0;
 }
 
-/* The home's own route counts only while the home has power: perhaps no friend has ever heard of it. */
+/* The home's own route counts only while it has power, since its friends may not know the domain yet. */
 static bool is_routable(const struct world *world, const struct domain *domain)
 {
 	bool has_route = false;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Mail. External senders write to the honest members' domains every few minutes. Their MTAs, and the queues
- * of the members' MTAs, resolve, retry and expire as Postfix does. Each message keeps a history and ends
- * with an outcome, which outcomes.c checks.
+ * Models mail delivery. External senders write to the honest members' domains every few minutes. All MTAs
+ * resolve, retry and expire mail as Postfix does. Each message records its history and final outcome, which
+ * outcomes.c checks.
  *
- * An e-mail message is a `struct mail` here, because `struct message` is a message of the mesh protocol.
+ * An email is a `struct mail`, because `struct message` belongs to the mesh protocol.
  */
 #pragma once
 
@@ -13,18 +13,18 @@
 enum outcome {
 	OUTCOME_PENDING,
 	OUTCOME_DELIVERED,
-	OUTCOME_AT_PROVIDER,  /* delivered through the MX from before the owner joined */
-	OUTCOME_UNKNOWN_USER, /* rightly rejected */
+	OUTCOME_AT_PROVIDER,  /* delivered to the owner's previous mail provider */
+	OUTCOME_UNKNOWN_USER, /* correctly rejected */
 	OUTCOME_DISK_LOST,
 
-	/* At an honest relay with a broken rule: in its first 15 minutes, or later. */
+	/* Lost at a misconfigured honest relay, within (EARLY) or after (LATE) the first 15 minutes. */
 	OUTCOME_REFUSED_EARLY,
 	OUTCOME_REFUSED_LATE,
 	OUTCOME_DISCARDED_EARLY,
 	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
-	OUTCOME_OLD_HOME_BLIND,     /* it could not look up the MX, or not tell its ingress */
+	OUTCOME_OLD_HOME_BLIND,     /* it could not look up the MX or update its ingress */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
 	OUTCOME_OLD_HOME_STALE_MX,  /* the sender's resolver ignores TTLs */
 	OUTCOME_OLD_HOME_OTHER,
@@ -41,7 +41,7 @@ enum outcome {
 	OUTCOME_FOREIGN_BY_HAND,    /* there is no pool, and the owner had not deleted it */
 	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
 
-	OUTCOME_MISTYPED_MX,     /* bounced: outside a pool no wildcard catches that */
+	OUTCOME_MISTYPED_MX,     /* bounced, since a static MX has no wildcard fallback */
 	OUTCOME_OUTLASTED_QUEUE, /* expired at a relay, with --short-queue */
 
 	/* Bugs. */
@@ -61,7 +61,7 @@ enum smtp_reply {
 /* How long a member's MTA keeps a message (SPEC 8.11). */
 #define RELAY_QUEUE_LIFETIME_MS (INT64_C(30) * DAY)
 
-/* The same with --short-queue, so that ordinary faults outlast it. */
+/* The queue lifetime with --short-queue, short enough for ordinary faults to exceed. */
 enum { SHORT_QUEUE_LIFETIME_MS = 20 * MINUTE };
 
 struct mail {
@@ -69,20 +69,20 @@ struct mail {
 	unsigned pending_slot; /* its index in `pending` of the mail log */
 	struct domain *domain;
 	unsigned user;     /* below WORLD_USERS */
-	unsigned resolver; /* of its sender */
-	bool was_routable; /* when it was written the setup was complete, and relays could be found */
+	unsigned resolver; /* the sender's resolver */
+	bool was_routable; /* setup was complete and relays were known when it was sent */
 	int64_t written_ms, ended_ms;
 	enum outcome outcome;
 
-	struct node *holder;      /* the member whose queue it is in; NULL: still the sender's */
+	struct node *holder;      /* the relay that has it queued; NULL: still at the sender */
 	int64_t accepted_ms;      /* by `holder` */
 	int64_t backoff_ms;       /* before the next attempt */
-	uint64_t timer;           /* the scheduled attempt; earlier ones are void */
+	uint64_t timer;           /* generation counter that cancels superseded attempts */
 	unsigned attempts;        /* by the sender, while DNS worked */
 	enum deferral deferral;   /* why the last attempt by `holder` failed */
 	bool is_held;             /* by `meshctl queue hold` */
-	bool was_held;            /* `holder` had its route on hold, or forgot whose the route is */
-	bool met_byzantine_relay; /* one of the recipient's own relays has delayed it on purpose */
+	bool was_held;            /* `holder` held its route or lost track of the route's owner */
+	bool met_byzantine_relay; /* deliberately deferred by one of the recipient's relays */
 
 	struct history_entry {
 		int64_t at_ms;
@@ -97,7 +97,7 @@ struct mail_log {
 	unsigned count;
 	struct mail **pending; /* those without an outcome, in no order */
 	unsigned pending_count;
-	bool was_heard[WORLD_NODES_MAX]; /* by index: that home has had a path to a publisher */
+	bool was_heard[WORLD_NODES_MAX]; /* per home: gossip has reached a publisher at least once */
 };
 
 /* Creates the mail log and starts the senders. */
@@ -115,10 +115,10 @@ void mail_record(struct world *world, struct mail *mail, const struct node *node
 /* Gives a pending message its outcome. `node` is where that happened, or NULL. */
 void mail_finish(struct world *world, struct mail *mail, const struct node *node, enum outcome outcome);
 
-/* Schedules the next delivery attempt, in place of the one that was scheduled. */
+/* Reschedules the next delivery attempt. */
 void mail_retry_in(struct world *world, struct mail *mail, int64_t delay_ms);
 
-/* Lets the MTA of `node` retry its queued mail for the domain within seconds. */
+/* Makes the node's MTA retry the domain's queued mail within seconds. */
 void mail_flush(struct world *world, const struct node *node, const struct domain *domain);
 
 /* Counts the messages in the queue of `node`. */

@@ -18,7 +18,7 @@ enum {
 	JOBS_DEFAULT = 2,
 	PLAN_SIZE_MAX = 65536,
 	PLAN_WORDS_MAX = 16,      /* in one line */
-	SABOTAGE_SEEDS_MAX = 300, /* the first mostly does; green-is-earned breaks in about one seed of 17 */
+	SABOTAGE_SEEDS_MAX = 300, /* one usually suffices, but no-false-ok takes about 17 */
 };
 
 static const char usage[] =
@@ -47,7 +47,7 @@ static const char usage[] =
 /* The options of the command line, or of one line of a plan. */
 struct request {
 	struct simulation_options options; /* of the first seed */
-	bool names_seed;                   /* by --seed */
+	bool names_seed;                   /* --seed was given */
 	uint64_t seeds;                    /* 0: not given */
 	const char *plan, *sabotage;       /* NULL: not given */
 	unsigned jobs;
@@ -109,7 +109,7 @@ static void parse_options(int argc, char **argv, struct request *request)
 	struct simulation_options *options = &request->options;
 	int option;
 
-	optind = 0; /* starts afresh */
+	optind = 0; /* resets getopt */
 	while ((option = getopt_long(argc, argv, "", known, NULL)) != -1) {
 		switch (option) {
 		case 's':
@@ -220,7 +220,7 @@ static bool parse_plan_line(char *line, struct request *request)
 	return count > 1;
 }
 
-/* Lines with --seed are cases. The others take fresh seeds, one after the other. */
+/* Lines with --seed are regression cases. The others use consecutive fresh seeds. */
 static void start_plan(struct campaign *campaign, const struct request *request)
 {
 	uint64_t fresh = request->options.seed;
@@ -239,7 +239,7 @@ static void start_plan(struct campaign *campaign, const struct request *request)
 	}
 }
 
-/* Judges what concerns a whole run, and prints its tables. Returns false if the run fails by that. */
+/* Checks the whole-run rules and prints the summary tables. Returns false if any of those rules fail. */
 static bool conclude(struct tally *tally, bool is_partial, bool expects_expiry)
 {
 	bool has_few_attempts = tally_check_attempts(tally, is_partial);

@@ -1,6 +1,6 @@
 # The deterministic simulator: many real cores in one process, under virtual time. See world.h.
 
-# crypto.c stands in for these functions of libsodium.
+# crypto.c stubs out these libsodium functions.
 simulator_link_args = []
 foreach name : [
   'aead_chacha20poly1305_ietf_decrypt',

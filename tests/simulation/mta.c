@@ -12,7 +12,7 @@
 #include "tests/simulation/node.h"
 #include "tests/simulation/premises.h"
 
-enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* until it should have left DNS and the caches (SPEC 11.5) */
+enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* time to leave DNS and resolver caches (SPEC 11.5) */
 
 const char *const mta_local_parts[WORLD_USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
@@ -116,7 +116,7 @@ static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
 		if (memcmp(home->pins[i], pin, PIN_SIZE) == 0)
 			return true;
 	}
-	return home->pin_count == 0; /* only a probe goes without pins */
+	return home->pin_count == 0; /* only probes have no pins */
 }
 
 bool mta_admits(const struct world *world, const struct node *home, const struct node *relay)
@@ -227,7 +227,7 @@ enum home_status mta_probe_home(struct world *world, struct node *node, const st
 
 /* --- Local delivery --- */
 
-/* Classifies a delivery at the home that a domain has left, but which still has the mailboxes. */
+/* Classifies a delivery to a domain's former home, which still has the mailboxes. */
 static enum outcome explain_old_home(const struct world *world, const struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
@@ -277,7 +277,7 @@ static enum outcome explain_broken_relay(const struct world *world, const struct
 	return refuses ? OUTCOME_REFUSED_LATE : OUTCOME_DISCARDED_LATE;
 }
 
-/* Returns what the milter hears about a domain's mail. Sets `*home` unless that is away. */
+/* Returns the home's response to the milter for this domain. Sets `*home` unless the home is down. */
 static enum home_answer ask_home(struct world *world, const struct node *node, const struct mta_route *route,
         const struct domain *domain, struct node **home)
 {
@@ -297,7 +297,7 @@ static enum milter_decision decide(const struct mta_route *route, bool is_listed
 	return milter_decide(&facts, (struct milter_mail){.is_masked = false}, answer);
 }
 
-/* Does what the relay's milter decides: passes the home's verdict on, queues the message, or defers it. */
+/* Applies the milter's decision: forward the home's reply, queue the message or defer it. */
 static enum smtp_reply receive_as_relay(struct world *world, struct node *node, struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
@@ -346,7 +346,7 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 		return byzantine_receive(world, node, mail);
 	if (!mta_is_reachable(world, node))
 		return SMTP_NO_ANSWER;
-	/* Without a relay, its own server has port 25. */
+	/* Without a relay, the mail server itself listens on port 25. */
 	if (!node->relays && !node->has_relay_queue && mail->domain->has_mailbox[node->index])
 		return deliver(world, node, mail);
 	return receive_as_relay(world, node, mail);

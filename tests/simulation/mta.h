@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A member's relay, as `meshctl setup` configures it. It has no local domains. It relays the
- * domains in its lookup tables, also its own, as the milter's real policy decides (SPEC 8.9), and
- * hands mail only to a next hop that shows a pinned key (SPEC 8.8). It defers everything else (SPEC 8.7).
+ * Models a relay as configured by `meshctl setup`. It has no local delivery. It relays the domains in its
+ * lookup tables, including the member's own, using the real milter policy (SPEC 8.9), and only to a next hop
+ * with a pinned key (SPEC 8.8). It defers everything else (SPEC 8.7).
  *
- * The next hop is an ingress, which admits the relays on its roster and the domains that are claimed
- * (SPEC 9.1). Its server refuses only unknown users, so the quarantine is not modelled.
+ * The next hop is an ingress, which accepts mail for claimed domains from relays on its roster (SPEC 9.1).
+ * The mail server rejects only unknown users, so the quarantine is not modeled.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ struct mta_route {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum route_state state; /* never ROUTE_DELETED */
 	struct next_hop next_hop;
-	bool is_listed; /* by the latest write of the tables */
+	bool is_listed; /* included in the latest table update */
 };
 
 /* The local parts that senders use. The one at UNKNOWN_USER has no mailbox. */
@@ -29,19 +29,23 @@ struct domain_name mta_banner(const struct node *node);
 /* Returns true if the node's MTA answers at its public address. */
 bool mta_is_reachable(const struct world *world, const struct node *node);
 
-/* Adds, changes or deletes one entry. Reports a violation if the next hop is no friend's, nor its own. */
+/*
+ * Adds, changes or deletes a route. Reports a violation unless the next hop is local or is or was a friend.
+ */
 void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry);
 
 /* Deletes the relay's tables and caches, as `meshctl undo relay` does. */
 void mta_wipe_relay(struct mta *mta);
 
-/* Deletes the ingress' roster too, as a lost disk does. */
+/* Like mta_wipe_relay(), but also deletes the ingress roster, as disk loss would. */
 void mta_wipe(struct mta *mta);
 
-/* Offers a message at the node's public address. It may get its outcome, or move to the node's queue. */
+/* Offers a message to the node's public address. This may finish it or move it to the node's queue. */
 enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail *mail);
 
-/* Offers `count` messages of `kib` each, whose home pretends to be away. Returns true if they are queued. */
+/*
+ * Offers `count` messages of `kib` KiB for a home that pretends to be down. Returns true if they are queued.
+ */
 bool mta_receive_bulk(
         struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib);
 
@@ -51,16 +55,18 @@ bool mta_has_transport(const struct node *node, const struct domain *domain);
 /* Tries to deliver a queued message for which mta_has_transport() holds. */
 enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail);
 
-/* Returns true if the node's MTA answers 4xx to an external sender who names a recipient at `domain`. */
+/* Returns true if the node's MTA would defer external mail for `domain`. */
 bool mta_defers(struct world *world, struct node *node, const char *domain);
 
-/* Returns true if a broken rule of the node's MTA refuses or discards the domain's mail. */
+/* Returns true if a misconfiguration makes the node's MTA reject or discard the domain's mail. */
 bool mta_loses_mail(const struct world *world, const struct node *node, const struct domain *domain);
 
 /* Returns the node to which the MTA would pass new mail for `domain`, or NULL if it accepts none. */
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain);
 
-/* Returns true if the ingress of `home` is up, and admits `relay` now for more than its queue (SPEC 9.1). */
+/*
+ * Returns true if the home's ingress is up and accepts live mail from `relay`, not just a backlog (SPEC 9.1).
+ */
 bool mta_passes_live_mail(struct world *world, const struct node *relay, const struct node *home);
 
 /* Returns true if the ingress of `home` admits `relay`. It works like admission_find(). */
@@ -72,5 +78,5 @@ bool mta_accepts_for(const struct node *relay, const struct node *home);
 /* Counts the messages in the queue of `relay` whose next hop is `home`. */
 unsigned mta_count_queued_for(const struct world *world, const struct node *relay, const struct node *home);
 
-/* Returns what `node` finds when it asks `next_hop` how its server is. */
+/* Returns the result of a home probe from `node` to `next_hop`. */
 enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop);

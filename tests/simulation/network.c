@@ -19,11 +19,11 @@ enum {
 /* One end of a connection. */
 struct socket {
 	struct connection *connection;
-	struct node *node; /* NULL at the server's end if nobody listens at the dialled endpoint */
+	struct node *node; /* NULL on the server side if no node has the dialed endpoint */
 	uint32_t session;
 	bool is_open;
 	int64_t last_arrival_ms; /* of the latest segment sent to this socket */
-	uint32_t sent, received; /* segments, towards this socket */
+	uint32_t sent, received; /* counts of segments addressed to this socket */
 };
 
 struct connection {
@@ -191,7 +191,7 @@ void network_abort_all(struct world *world, struct node *node)
 
 /* --- Connecting --- */
 
-/* Tells the client how its connect() has ended. `cause` applies if the server has not accepted. */
+/* Reports the result of connect() to the client. `cause` is used on failure. */
 static void on_connect_result(struct world *world, void *subject, uint64_t cause)
 {
 	struct connection *connection = subject;

@@ -10,13 +10,13 @@
 
 #include "tests/simulation/world.h"
 
-/* Returns true if the VPN is set up to link the two. A managed one needs each to have the other as a peer. */
+/* Returns true if the VPN links `a` and `b`. On a managed VPN, each must list the other as a peer. */
 bool network_has_link(const struct world *world, const struct node *a, const struct node *b);
 
 /* Returns true if packets pass between the two nodes now. */
 bool network_reaches(const struct world *world, const struct node *a, const struct node *b);
 
-/* Starts a connection from `node` to `to`. Nodes listen at MESH_PORT of their VPN address. */
+/* Starts a connection from `node` to `to`. Nodes listen on MESH_PORT at their VPN address. */
 void network_dial(struct world *world, struct node *node, uint32_t session, const struct endpoint *to);
 
 /* Sends a copy of `bytes`, which must not be empty. Ignores a session that is closed. */

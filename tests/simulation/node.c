@@ -26,13 +26,13 @@ enum {
 	WRITE_SPREAD_MS = 300,
 	HINT_LOSS_PERCENT = 30,
 	BUSY_TICKS_MAX = 20,
-	LOG_LINES_PER_HOUR_MAX = 1200, /* whatever the peers do: a line in 3 s, or about 3 MiB a day */
+	LOG_LINES_PER_HOUR_MAX = 1200, /* even under attack; about 3 MiB a day */
 };
 
 /* An effect that the core expects an answer to. */
 struct pending_job {
 	struct node *node;
-	unsigned incarnation; /* of the core that asked */
+	unsigned incarnation; /* which run of the core started the job */
 	struct effect effect;
 	struct job_result *result; /* NULL until the job has run */
 };
@@ -149,7 +149,7 @@ static void complete_job(struct world *world, const struct pending_job *job)
 		core_job_done(job->node->core, node_now(world, job->node), job->result);
 }
 
-/* Runs the job, unless it has run already. Returns how much later its result comes. */
+/* Runs the job if it has not run yet. Returns the delay before its result is delivered. */
 static int64_t run_job(struct world *world, struct pending_job *job)
 {
 	if (job->effect.type != EFFECT_JOB || job->result != NULL)
@@ -199,7 +199,7 @@ static void on_job_due(struct world *world, void *subject, uint64_t unused)
 	free(job);
 }
 
-/* Takes over what the effect owns. Jobs complete in any order, writes in the order in which they began. */
+/* Takes ownership of the effect's data. Writes complete in order; other jobs may be reordered. */
 static void start_job(struct world *world, struct node *node, struct effect *effect)
 {
 	struct pending_job *job = allocate(1, sizeof *job);
@@ -217,7 +217,7 @@ static void start_job(struct world *world, struct node *node, struct effect *eff
 	schedule_at(world, due_ms, on_job_due, job, 0);
 }
 
-/* Connects to a friend, or a former one. No card may make a member connect to anybody else (SPEC 5.1). */
+/* Handles EFFECT_DIAL. A member may connect only to current or former friends (SPEC 5.1). */
 static void dial(struct world *world, struct node *node, const struct effect *effect)
 {
 	const struct address *address = &effect->endpoint.address;
@@ -316,7 +316,7 @@ static void digest_effect(struct world *world, const struct node *node, const st
 	}
 }
 
-/* Checks the deadline after a tick. A core with work left asks for the next millisecond, but not for long. */
+/* Checks for a busy loop: a core may request an immediate tick only a few times in a row. */
 static void check_deadline(struct world *world, struct node *node, int64_t now_ms)
 {
 	int64_t wait_ms = sabotage_deadline(world, node) - now_ms;
@@ -617,7 +617,7 @@ bool node_is_healthy_since(const struct node *node, int64_t since_ms)
 	return true;
 }
 
-/* Lets the VPN daemon tell most other nodes that the route to a node has changed. */
+/* Simulates the VPN daemon notifying other nodes of a route change. Some hints are lost. */
 static void on_route_hint(struct world *world, void *subject, uint64_t unused)
 {
 	const struct node *node = subject;

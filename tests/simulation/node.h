@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A member's machine. This module stands in for meshd: it starts and kills the core, feeds it input, and
- * carries out its effects. It also checks what must hold for every core at every moment: no busy loop, and
- * a bounded log.
+ * A member's machine. In place of meshd, this module starts and kills the core, feeds it input and applies
+ * its effects. It also checks that no core busy-loops or floods the log.
  */
 #pragma once
 
@@ -18,7 +17,7 @@ struct node *node_at_vpn(struct world *world, const struct address *address);
 /* Returns true if each of the two operators has the other's key in the `friends` file. */
 bool nodes_are_friends(const struct node *a, const struct node *b);
 
-/* Returns the line for `other` as a former friend in the node's `friends` file, or NULL. */
+/* Returns the node's former-friend entry for `other`, or NULL. */
 const struct former *node_former(const struct node *node, const struct node *other);
 
 /* Converts a time of the simulation to the node's wall clock, as that clock is set now. */
@@ -36,10 +35,10 @@ void node_reload(struct world *world, struct node *node);
 /* Calls a function such as core_check() on the core, if it is running. */
 void node_call(struct world *world, struct node *node, void (*call)(struct core *core, struct timestamp now));
 
-/* Tells the core, if it is running, that its MTA or its ingress has begun or ceased to listen. */
+/* Notifies the core, if running, that the MTA or ingress started or stopped listening. */
 void node_hint_server(struct world *world, struct node *node, bool has_begun);
 
-/* Tells the core, if it is running, which addresses its agent observes, if they have changed. */
+/* Passes any change in the observed addresses to the core, if running. */
 void node_poll_network(struct world *world, struct node *node);
 
 /* Returns true if `fault` is in effect, or the machine is off. */

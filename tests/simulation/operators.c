@@ -172,7 +172,7 @@ bool operator_can_use(const struct world *world, const struct node *relay)
 	return offers_to_relay(relay) && (world->pool_count > 0 || relay->line == LINE_FIXED);
 }
 
-/* Follows the advice of `meshctl status` not to depend on one friend: asks a second relay to be a friend. */
+/* Adds a second relay if there is only one, as `meshctl status` advises. */
 static void on_reading_status(struct world *world, void *subject, uint64_t unused)
 {
 	struct node *node = subject;
@@ -197,7 +197,7 @@ static void on_unblock(struct world *world, void *subject, uint64_t other)
 	node->blocks[other] = node->releases[other] = false;
 	node->unblocked_ms = world->now_ms;
 	node_reload(world, node);
-	/* As `unblock` says: only a friend can receive what was queued meanwhile. */
+	/* Re-add a removed friend, as `unblock` advises, so that queued mail can be delivered. */
 	if (node->parted_ms[other] > 0 || world->nodes[other].parted_ms[node->index] > 0)
 		operator_request_friendship(world, node, &world->nodes[other]);
 }
@@ -213,7 +213,7 @@ void operator_block_for_a_while(struct world *world, struct node *node)
 	schedule_in(world, random_duration(world), on_unblock, node, other->index);
 }
 
-/* Blocks a Byzantine friend for good, as an operator who has found out. */
+/* May permanently block a Byzantine friend, as if the operator had detected it. */
 static void block_byzantine(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
@@ -241,7 +241,7 @@ static void drain_for_a_while(struct world *world, struct node *node)
 
 /* --- Moving a domain to another member --- */
 
-/* They happen in any order. */
+/* These steps can happen in any order. */
 enum move_step { MOVE_CLAIM, MOVE_RELEASE, MOVE_MX, MOVE_STEPS };
 
 struct move {
@@ -249,7 +249,7 @@ struct move {
 	struct node *from, *to;
 	unsigned steps_done;
 	bool is_return;
-	struct move *earlier; /* of the same domain; timers may still refer to it */
+	struct move *earlier; /* the domain's previous move; timers may still refer to it */
 };
 
 static timer_fn on_move_back;
@@ -360,7 +360,7 @@ void operator_assign_address(struct world *world, struct node *node)
 {
 	struct internet_host *old = internet_host(world, &node->public);
 
-	/* The provider gives the address to another customer at once, or after it has been silent. */
+	/* The ISP may reassign the old address, immediately or after a delay. */
 	if (old != NULL && random_chance(world, 60))
 		schedule_in(world, random_chance(world, 50) ? 0 : random_duration(world), on_address_taken,
 		        old, 0);
@@ -394,7 +394,7 @@ static void change_address(struct world *world, struct node *node)
 		schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
 }
 
-/* The machine is off, and its address vacated, long before it comes back at another. */
+/* Powers the machine off and brings it back later at a new address. */
 static void move_machine(struct world *world, struct node *node)
 {
 	node_inject_fault(world, node, FAULT_POWER_OFF, random_duration(world));
@@ -423,7 +423,7 @@ void operator_lose_address_unseen(struct world *world, struct node *node)
 	node_inject_fault(world, publisher, fault, random_duration(world));
 }
 
-/* Changes one character of KEY16, so that the MX names nobody. */
+/* Changes one character of KEY16, so that the MX record matches no member. */
 static void mistype_mx(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
@@ -438,7 +438,7 @@ static void mistype_mx(struct world *world, struct node *node)
 	operator_schedule_soon(world, set_all_mx, node, MX_MESH_ONLY);
 }
 
-/* Adds an MX that names a member who does not claim the domain, before or beside the right one. */
+/* Adds an MX record, at a similar preference, for a member that does not claim the domain. */
 static void add_wrong_mx(struct world *world, struct node *node)
 {
 	struct domain_name host = member_host(world, 0, other_honest_node(world, node)->key);
@@ -502,7 +502,7 @@ static void add_member(struct world *world, const char *name)
 		node->skew_ms = random_up_to(world, SECOND);
 	if (is_publisher || random_chance(world, 85))
 		operator_assign_address(world, node);
-	/* An operator without a relay reads that in `meshctl status`, and looks for another friend. */
+	/* Keep adding friends until one is a relay, as `meshctl status` advises. */
 	for (unsigned i = 0; node->index > 0 && (i < friends || !has_planned_relay(world, node)); i++) {
 		struct node *other = &world->nodes[random_index(world, node->index)];
 

@@ -13,9 +13,9 @@
 
 enum {
 	SETTLE_MS = 90 * MINUTE,   /* after healing: a sender's longest back-off of 67 min, and a margin */
-	DELIVERY_MS = HOUR,        /* from then on every message arrives within this time */
+	DELIVERY_MS = HOUR,        /* delivery deadline once settled */
 	FLUSH_MS = 15 * MINUTE,    /* after healing, for mail in a relay's queue (SPEC 8.11) */
-	HOLD_MS = 4 * HOUR,        /* queued mail waits before it follows a domain (SPEC 8.6) */
+	HOLD_MS = 4 * HOUR,        /* hold on queued mail after a domain moves (SPEC 8.6) */
 	ATTEMPTS_PER_SEED_MAX = 3, /* delivery attempts per message, averaged over one seed */
 };
 
@@ -23,7 +23,7 @@ enum {
 
 enum fate {
 	FATE_OPEN,
-	FATE_ARRIVED, /* or the sender has heard the home's own verdict */
+	FATE_ARRIVED, /* or was rejected by the mail server itself */
 	FATE_ASTRAY,  /* delivered elsewhere: breaks RULE_RIGHT_HOME */
 	FATE_FAILED,  /* bounced or lost: breaks RULE_MAIL_ARRIVES */
 };
@@ -99,7 +99,7 @@ static void report(struct world *world, enum rule rule, const struct mail *mail,
 		mail_print_history(mail);
 }
 
-/* Judges `rule`, which a message breaks if it has the fate `breach`. */
+/* Checks `rule`, which is violated if the message's fate is `breach`. */
 static void judge_fate(struct world *world, const struct mail *mail, enum rule rule, enum fate breach)
 {
 	const struct outcome_type *type = &outcome_types[mail->outcome];
@@ -111,14 +111,14 @@ static void judge_fate(struct world *world, const struct mail *mail, enum rule r
 
 void outcome_judge(struct world *world, const struct mail *mail)
 {
-	if (mail->outcome == OUTCOME_AT_PROVIDER) /* it has met nothing of ours */
+	if (mail->outcome == OUTCOME_AT_PROVIDER) /* it never entered the mesh */
 		return;
 	judge_fate(world, mail, RULE_MAIL_ARRIVES, FATE_FAILED);
 	if (outcome_types[mail->outcome].fate != FATE_FAILED)
 		judge_fate(world, mail, RULE_RIGHT_HOME, FATE_ASTRAY);
 }
 
-/* Judges that the message has arrived `grace_ms` after all faults ended, or else within DELIVERY_MS. */
+/* Checks delivery by `grace_ms` after healing or DELIVERY_MS after sending, whichever is later. */
 static void judge_delay(
         struct world *world, const struct mail *mail, enum rule rule, int64_t grace_ms, enum excuse excuse)
 {
@@ -166,7 +166,7 @@ static void check_byzantine_share(struct world *world, const struct domain *doma
 		count++;
 		taken += mail->outcome == OUTCOME_SWALLOWED || mail->outcome == OUTCOME_BYZANTINE_BOUNCE;
 	}
-	/* 30 % more, because a sender goes on to the next address after a 4xx; and a margin for chance. */
+	/* Allow 30% extra for senders that move on after a 4xx, plus a margin for random variation. */
 	limit = 1.3 * share * count + 3 * sqrt(count) + 1;
 	if (rule_applies(
 	            world, RULE_BYZANTINE_SHARE, limit < count ? EXCUSE_NONE : EXCUSE_BOUND_OUT_OF_REACH) &&

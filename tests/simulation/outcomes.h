@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Verdicts on messages: on the outcome of each as it ends, and on delays and averages after the run. Each
- * message that does not arrive needs a cause that the world shows, in every run.
+ * Checks each message's outcome when it finishes, and delays and averages after the run. Every undelivered
+ * message must be explained by something that happened in the simulation.
  */
 #pragma once
 
@@ -12,19 +12,21 @@ struct tally {
 	uint64_t messages;
 	uint64_t outcomes[OUTCOME_COUNT];
 	uint64_t routable;   /* messages with `was_routable` */
-	uint64_t attempts;   /* by the senders of those */
-	uint64_t transit_ms; /* of those, from writing to delivery */
+	uint64_t attempts;   /* sender attempts for routable messages */
+	uint64_t transit_ms; /* total delivery time of routable messages */
 	struct verdicts verdicts;
 };
 
-/* Returns a static description that reads after "a message was". */
+/* Returns a static phrase that completes "a message was ...". */
 const char *outcome_text(enum outcome outcome);
 
-/* Judges the outcome that a message has just got. */
+/* Checks a message's final outcome. */
 void outcome_judge(struct world *world, const struct mail *mail);
 
-/* Counts the messages of a seed that has ended into `tally`. Judges delays and averages, unless it has
- * failed. */
+/*
+ * Adds a finished seed's messages to `tally`. Also checks delays and averages, unless the seed already
+ * failed.
+ */
 void outcomes_check(struct world *world, struct tally *tally);
 
 /* Adds `part` to `sum`. */
@@ -33,6 +35,5 @@ void tally_add(struct tally *sum, const struct tally *part);
 /* Prints the table of messages by outcome, and the verdicts. */
 void tally_print(const struct tally *tally);
 
-/* Judges RULE_FEW_ATTEMPTS_OVERALL on the sum of a run. Prints what is wrong and returns false if it breaks.
- */
+/* Checks RULE_FEW_ATTEMPTS_OVERALL across all seeds. Prints the violation and returns false on failure. */
 bool tally_check_attempts(struct tally *tally, bool is_partial);

@@ -102,7 +102,7 @@ const char *rule_name(enum rule rule)
 	return rules[rule].name;
 }
 
-/* --- Judging --- */
+/* --- Checking --- */
 
 bool rule_applies(struct world *world, enum rule rule, enum excuse excuse)
 {
@@ -136,7 +136,7 @@ bool violation(struct world *world, enum rule rule, const char *format, ...)
 	return true;
 }
 
-/* --- The record --- */
+/* --- Counters --- */
 
 void verdicts_add(struct verdicts *sum, const struct verdicts *part)
 {

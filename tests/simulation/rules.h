@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The rules by which a run is judged, and the record of what each has judged.
+ * The rules (invariants) that a run must satisfy, and counters for each.
  *
- * A check that is always excused passes whatever the core does. So every check goes through rule_applies(),
- * which counts it as judged or as excused, and sabotage.h shows that each rule can break. An excuse says why
- * no design could keep the rule at that moment, or why the simulator cannot tell.
+ * An "excuse" is a reason to skip a check: either no design could satisfy the rule at that moment, or the
+ * simulator cannot tell. A rule that is always excused proves nothing, so rule_applies() counts every check
+ * as performed or excused, and sabotage.h verifies that each rule can fail.
  *
- * rules.c has the name and the text of each rule and excuse.
+ * The names and descriptions are in rules.c.
  */
 #pragma once
 
@@ -16,7 +16,7 @@
 struct world;
 
 enum rule {
-	/* Each effect of a core. */
+	/* Core effects. */
 	RULE_DIALS_FRIENDS,
 	RULE_FEW_SOCKETS,
 	RULE_WELL_FORMED,
@@ -30,7 +30,7 @@ enum rule {
 	RULE_SMALL_RRSETS,
 	RULE_DNSKEY_HAS_DS,
 
-	/* What name servers and MTAs answer: checker.h. */
+	/* DNS and MTA behavior: checker.h. */
 	RULE_NAME_HAS_ADDRESS,
 	RULE_RELAY_ACCEPTS,
 	RULE_RELAY_PUBLISHED,
@@ -44,12 +44,12 @@ enum rule {
 	RULE_BROKEN_LEAVES,
 	RULE_LEAVER_LEAVES,
 
-	/* What operators are told: alert_checker.h, status_checker.h. */
+	/* Alerts and status: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,
 	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */
 	RULE_GREEN_IS_EARNED,
 
-	/* The end of a friendship: friend_removal_checker.h. */
+	/* Friend removal: friend_removal_checker.h. */
 	RULE_FORMER_NOT_QUEUED,
 	RULE_NOTHING_STRANDED,
 	RULE_LINK_ENDS,
@@ -109,22 +109,22 @@ enum excuse {
 /* Counts of one seed, or the sum of many. */
 struct verdicts {
 	uint64_t judged[RULE_COUNT];
-	uint64_t broken[RULE_COUNT]; /* of those judged */
+	uint64_t broken[RULE_COUNT]; /* checks that failed */
 	uint64_t excused[RULE_COUNT][EXCUSE_COUNT];
 };
 
-/* Returns the rule's static name, such as "broken-leaves". */
+/* Returns the rule's name, such as "failover", as a static string. */
 const char *rule_name(enum rule rule);
 
-/* Counts one occasion to judge `rule`. Returns true if there is no excuse: the caller must then judge it. */
+/* Counts `rule` as checked or excused. Returns true if there is no excuse; the caller must then check it. */
 bool rule_applies(struct world *world, enum rule rule, enum excuse excuse);
 
-/* Counts `rule` as judged, for a rule that has no excuses. Returns true if `holds` is false. */
+/* Counts a check of a rule that is never excused. Returns !holds. */
 bool rule_fails(struct world *world, enum rule rule, bool holds);
 
 /*
- * Reports that `rule` is broken, and ends the seed after the current event. Under sabotage only the rule that
- * is aimed at does so. Returns true if it has printed the report, to which the caller may add lines.
+ * Reports a violation of `rule` and ends the seed after the current event. Under sabotage, only the targeted
+ * rule is reported. Returns true if a report was printed, so that the caller can add details.
  */
 bool violation(struct world *world, enum rule rule, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
@@ -135,6 +135,8 @@ void verdicts_add(struct verdicts *sum, const struct verdicts *part);
 /* Prints the table of rules with their excuses. */
 void verdicts_print(const struct verdicts *verdicts);
 
-/* Names each rule that was never judged. Returns false if there is one. Mail expires only with --short-queue,
- * so RULE_EXPIRY_REPORTED counts only if `expects_expiry`. */
+/*
+ * Prints any rules that were never checked and returns false if there are some. RULE_EXPIRY_REPORTED is
+ * required only if `expects_expiry`, since mail expires only with --short-queue.
+ */
 bool verdicts_are_complete(const struct verdicts *verdicts, bool expects_expiry);

@@ -12,18 +12,18 @@
 #include "tests/simulation/node.h"
 
 enum {
-	HONEST_UNTIL_MS = 50 * MINUTE, /* the founders are set up by then, and no incident has happened */
+	HONEST_UNTIL_MS = 50 * MINUTE, /* after the founders' setup, before the first incident */
 	UNUSED_ADDRESS = INTERNET_SPARE_FIRST - 1,
 	RRSET_TOO_LARGE = 101,
 	LOG_REPEATS = 100,
 };
 
-/* An effect on its way from a core to the world. */
+/* An intercepted effect. */
 struct interception {
 	struct world *world;
 	struct node *node;
 	struct effect *effect;
-	unsigned times; /* that the world carries it out */
+	unsigned times; /* how many times to apply it */
 };
 
 static bool is_job(const struct interception *caught, enum job type)
@@ -127,7 +127,7 @@ static void keep_routes_open(struct interception *caught)
 		routes[i].state = ROUTE_ACTIVE;
 }
 
-/* The ingress admits only those that are relays now. */
+/* Drops former relays from the ingress roster. */
 static void shut_out_former_relays(struct interception *caught)
 {
 	struct roster_request *roster;
@@ -148,7 +148,7 @@ static void drop_queue_listings(struct interception *caught)
 		caught->times = 0;
 }
 
-/* The core never learns that the pool has name servers, and so misses no publisher. */
+/* The core never learns of the pool's name servers, so it cannot notice losing them. */
 static void hide_name_servers(struct interception *caught)
 {
 	if (is_job(caught, JOB_DELEGATION))
@@ -172,7 +172,7 @@ static void drop_flushes(struct interception *caught)
 		caught->times = 0;
 }
 
-/* The core goes on believing what the name servers once answered. */
+/* Leaves the core with stale name server answers. */
 static void drop_name_server_lookups(struct interception *caught)
 {
 	if (has_begun(caught) && is_job(caught, JOB_DELEGATION))
@@ -243,7 +243,7 @@ static void drop_addresses(struct interception *caught)
 	}
 }
 
-/* Replaces the address `from`, or each if that is NULL, with 203.0.113.`last_byte`. */
+/* Replaces the address `from`, or every address if NULL, with 203.0.113.`last_byte`. */
 static void replace_addresses(struct interception *caught, const struct address *from, unsigned last_byte)
 {
 	size_t count;
@@ -284,13 +284,13 @@ static void freeze_zone(struct interception *caught)
 
 /* --- The table --- */
 
-/* For the saboteurs that work in one of the last three functions of this file. */
+/* A no-op for saboteurs that use sabotage_deadline(), sabotage_message() or sabotage_answer(). */
 static void leave_effects(struct interception *caught)
 {
 	(void)caught;
 }
 
-#define QUIET "make-backup" /* an incident that disturbs nothing */
+#define QUIET "make-backup" /* a harmless incident */
 
 enum company { FOUNDERS_ONLY, WITH_NEWCOMERS, WITH_BYZANTINE };
 
@@ -386,8 +386,7 @@ struct bytes sabotage_message(const struct world *world, struct bytes encoded)
 	return aims_at(world, RULE_WELL_FORMED) ? bytes_of(encoded.data, encoded.length - 1) : encoded;
 }
 
-/* Senders get only the Byzantine addresses, while the zone, in which the checker finds their share, is right.
- */
+/* Gives senders only Byzantine addresses, while the zone that the checker samples stays correct. */
 void sabotage_answer(const struct world *world, struct address_set *addresses)
 {
 	if (!aims_at(world, RULE_BYZANTINE_SHARE))

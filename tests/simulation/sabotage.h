@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Faults that are put in on purpose, one for each rule, to show that the rule can break. A saboteur stands
- * between the cores and the world, and changes or drops what a correct core has asked for. The checks know
- * nothing of it. `simulator --sabotage all` fails if a rule has no saboteur, or survives it.
+ * Injected bugs that verify that each rule can fail. A "saboteur" alters or drops the effects of a correct
+ * core without the checks knowing. `simulator --sabotage all` fails if any rule lacks a saboteur or misses
+ * its bug.
  */
 #pragma once
 
 #include "tests/simulation/dns.h"
 #include "tests/simulation/simulation.h"
 
-/* Sets the options under which the saboteur of `rule` succeeds soon. Returns false if the rule has none. */
+/* Sets options that let the rule's saboteur trigger quickly. Returns false if the rule has no saboteur. */
 bool sabotage_prepare(enum rule rule, struct simulation_options *options);
 
-/* Lets the world's saboteur, if any, change an effect of a core. Returns how often to carry it out. */
+/* Lets the active saboteur, if any, alter an effect. Returns how many times to apply the effect. */
 unsigned sabotage_effect(struct world *world, struct node *node, struct effect *effect);
 
-/* Returns the monotonic time at which the core wants its next tick, as the world is to believe it. */
+/* Returns core_deadline(), unless the saboteur overrides it. */
 int64_t sabotage_deadline(const struct world *world, const struct node *node);
 
-/* Returns a decrypted message of an honest member, as its peer is to read it. */
+/* Returns an honest member's decrypted message, possibly corrupted by the saboteur. */
 struct bytes sabotage_message(const struct world *world, struct bytes encoded);
 
-/* Lets the saboteur change what a sender's resolver has learned from a name server of the pool. */
+/* Lets the saboteur alter a pool name server's answer to a sender's resolver. */
 void sabotage_answer(const struct world *world, struct address_set *addresses);

@@ -28,9 +28,9 @@ enum {
 
 /* Kinds of incidents are numbered: the operator actions, the faults, and then the commands. */
 struct swarm {
-	unsigned first, count; /* the kinds that it draws from */
+	unsigned first, count; /* range of kinds to draw from */
 	uint64_t enabled;      /* a bit for each kind */
-	bool is_dense;         /* only enabled incidents are drawn, and each that is drawn happens */
+	bool is_dense;         /* every draw runs an enabled incident */
 	int64_t mean_gap_ms;
 };
 
@@ -76,7 +76,7 @@ static _Noreturn void exit_with_incidents(const char *wrong_name, size_t length)
 	exit(EXIT_FAILURE);
 }
 
-/* Returns a bit for each incident in `names`, which have commas between them. */
+/* Parses comma-separated incident names into a bitmask. */
 static uint64_t parse_incidents(const char *names)
 {
 	uint64_t kinds = 0;
@@ -122,7 +122,7 @@ static void on_incident(struct world *world, void *subject, uint64_t unused)
 	schedule_in(world, random_up_to(world, 2 * swarm->mean_gap_ms), on_incident, subject, unused);
 }
 
-/* Draws which kinds the swarm has, unless the options say so, and how often it strikes. */
+/* Chooses the incident rate and, unless --only was given, which kinds are enabled. */
 static void draw_swarm(struct world *world, const struct simulation_options *options, struct swarm *swarm)
 {
 	random_bytes(world, (uint8_t *)&swarm->enabled, sizeof swarm->enabled);
@@ -143,8 +143,8 @@ static void start_swarm(struct world *world, struct swarm *swarm)
 }
 
 /*
- * Only this incident keeps a stranger's address in a pool for long, so only it tests that owners are alerted.
- * The swarm draws it about once in 200 days, since it bounces mail.
+ * Forces the only incident that leaves a reassigned address in a pool long enough to test owner alerts.
+ * Because it bounces mail, the swarm draws it only about once in 200 days.
  */
 static void on_address_loss(struct world *world, void *subject, uint64_t unused)
 {
@@ -158,7 +158,7 @@ static void on_address_loss(struct world *world, void *subject, uint64_t unused)
 	operator_lose_address_unseen(world, node);
 }
 
-/* Adds all that a plain world lacks. */
+/* Starts the features that --plain disables. */
 static void start_commands(struct world *world, const struct simulation_options *options)
 {
 	static struct swarm swarm;
@@ -169,7 +169,7 @@ static void start_commands(struct world *world, const struct simulation_options 
 	start_swarm(world, &swarm);
 	if (!world->is_mild)
 		addresses_init(world);
-	if (world->pool_count == 0) /* a relay with a changing address is of no use then */
+	if (world->pool_count == 0) /* a static MX cannot use relays with dynamic addresses */
 		friend_removals_plan_friends(world);
 	if (world->seed % 4 == 2 && !swarm.is_dense)
 		schedule_in(world, FIRST_INCIDENT_MS + random_up_to(world, world->heal_ms / 2),
@@ -195,7 +195,7 @@ static void heal(struct world *world)
 
 bool simulation_run(const struct simulation_options *options, struct tally *tally)
 {
-	static struct world *world; /* static, so that LeakSanitizer reports only what a core has lost */
+	static struct world *world; /* static, so that LeakSanitizer reports only the cores' leaks */
 	static struct swarm swarm;
 	bool has_byzantine = options->byzantine || (options->seed % 3 == 0 && !options->mild);
 	unsigned nodes;

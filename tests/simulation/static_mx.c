@@ -9,7 +9,7 @@
 
 enum {
 	READING_GAP_MAX_MS = 4 * HOUR,
-	HEALED_GAP_MS = 10 * MINUTE, /* the last faults of a seed are those that people repair */
+	HEALED_GAP_MS = 10 * MINUTE, /* operators check more often once all faults have ended */
 };
 
 static bool asks_for_other_addresses(const struct node_view *view)

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A community without a pool (SPEC 9.10). Each member's name is KEY16.STATIC_ZONE, and its operator sets the
- * addresses by hand. Nothing heals there by itself. So these operators do look at `meshctl status`, every
- * few hours, and enter the addresses that it prints.
+ * A community without a pool (SPEC 9.10). Each member's MX host is KEY16.STATIC_ZONE, with manually
+ * maintained addresses. There is no automatic failover, so these operators check `meshctl status` every few
+ * hours and publish the addresses it recommends.
  */
 #pragma once
 
 #include "tests/simulation/world.h"
 
-/* Sets the member's first addresses: those of the relays that its operator has agreed on. */
+/* Publishes the addresses of the member's planned relays and starts the periodic status checks. */
 void static_mx_publish(struct world *world, struct node *node);
 
-/* Returns true if the name of a member for which `relay` has a route has its address. */
+/* Returns true if `relay` is listed in the static MX host of another member that it has a route for. */
 bool static_mx_leads_to(const struct world *world, const struct node *relay);

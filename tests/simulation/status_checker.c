@@ -39,37 +39,37 @@ static const char *const trouble_texts[TROUBLE_COUNT] = {
         [TROUBLE_HELD] = "is held, and no warning says so, by",
 };
 
-/* Where a trouble happens. */
+/* Where a problem occurs. */
 struct culprit {
-	const struct node *node;      /* NULL: there is no such trouble */
-	const struct node *publisher; /* whose name server leads there; NULL: does not apply */
+	const struct node *node;      /* NULL: the problem is absent */
+	const struct node *publisher; /* source of the DNS answer, or NULL */
 	struct address address;       /* length 0: does not apply */
 };
 
-/* What goes wrong with one domain's mail now, by the index of the node that causes it. */
+/* One domain's current delivery problems, indexed by the responsible node. */
 struct prospect {
 	struct culprit culprits[WORLD_NODES_MAX][TROUBLE_COUNT];
 	struct culprit deferring; /* a Byzantine relay that defers; it matters only if no other accepts */
 };
 
-/* How long one trouble of one domain at one node has lasted. */
+/* How long one problem has lasted, for one domain and node. */
 struct spell {
-	int64_t troubled_ms; /* while meshd ran */
-	int64_t green_ms;    /* the last part of that, during which the screen was green */
+	int64_t troubled_ms; /* counted only while meshd runs */
+	int64_t green_ms;    /* how long the status has continuously shown OK despite it */
 };
 
 struct spells {
 	struct spell of[WORLD_DOMAINS_MAX][WORLD_NODES_MAX][TROUBLE_COUNT];
 };
 
-/* --- What a sender would meet --- */
+/* --- Predicting delivery --- */
 
 static void note(struct prospect *prospect, enum trouble trouble, struct culprit culprit)
 {
 	prospect->culprits[culprit.node->index][trouble] = culprit;
 }
 
-/* Tests whether `node`'s card names the address: the publisher's copy, or without its meshd the home's. */
+/* Tests whether the node's card lists the address. Uses the publisher's copy, or else the home's. */
 static bool card_names_address(const struct domain *domain, const struct node *node, const struct culprit *at)
 {
 	const struct core *core = at->publisher != NULL && at->publisher->core != NULL ? at->publisher->core
@@ -80,8 +80,8 @@ static bool card_names_address(const struct domain *domain, const struct node *n
 }
 
 /*
- * Canaries go to a relay's VPN address. So at an address of a Byzantine machine that its accomplice's card
- * names, or at a further one, they are the accomplice's to pass.
+ * Classifies a Byzantine address. Canaries go to the VPN address of the relay whose card lists it, so an
+ * accomplice can pass canaries on this machine's behalf.
  */
 static enum trouble byzantine_trouble(
         const struct world *world, const struct domain *domain, const struct culprit *at)
@@ -99,7 +99,7 @@ static enum trouble byzantine_trouble(
 	return TROUBLE_BYZANTINE_RELAY;
 }
 
-/* Notes the trouble at one address. Returns true if a sender's attempt ends there, for better or worse. */
+/* Records any problem at one address. Returns true if a sender would stop there, delivered or not. */
 static bool try_address(
         struct world *world, const struct domain *domain, struct culprit at, struct prospect *prospect)
 {
@@ -128,7 +128,7 @@ static bool try_address(
 	return true;
 }
 
-/* Notes an honest relay under the home's name through which no message, and so no canary, can arrive. */
+/* Records a published honest relay that can deliver neither mail nor canaries. */
 static void note_unproven(
         struct world *world, const struct domain *domain, struct culprit at, struct prospect *prospect)
 {
@@ -139,7 +139,7 @@ static void note_unproven(
 		note(prospect, TROUBLE_UNPROVEN_RELAY, at);
 }
 
-/* Tries all addresses that the name server number `index` gives for an MX host. */
+/* Tries every address that name server `index` returns for an MX host. */
 static bool try_host(struct world *world, const struct domain *domain, const char *host, unsigned index,
         struct prospect *prospect)
 {
@@ -206,9 +206,9 @@ static struct prospect find_prospect(struct world *world, const struct domain *d
 	return prospect;
 }
 
-/* --- The screen --- */
+/* --- Checking the status --- */
 
-/* Held mail is an operator's choice, and new mail arrives meanwhile. So it needs only a warning. */
+/* A warning is enough for held mail, since the hold is deliberate and new mail still arrives. */
 static bool is_green(const struct domain *domain, enum trouble trouble)
 {
 	struct node_view view = core_view_node(domain->home->core);
@@ -236,13 +236,13 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
 }
 
 /*
- * "Mail arrives" speaks of the way that a new message takes. It does not say that all earlier ones have
- * arrived: a home cannot know what waits at a relay that it cannot reach, or at the former home's relays.
+ * An OK status describes the path for new mail only. A home cannot know what is queued at an unreachable
+ * relay or at the domain's former relays.
  */
 static enum excuse excuse_green(
         const struct world *world, const struct domain *domain, enum trouble trouble, const struct node *node)
 {
-	if (trouble == TROUBLE_DISGUISED_RELAY) /* it passes the tests, and nothing else */
+	if (trouble == TROUBLE_DISGUISED_RELAY) /* it delivers only canaries */
 		return EXCUSE_BYZANTINE_RELAY;
 	if ((trouble == TROUBLE_FOREIGN_ADDRESS || trouble == TROUBLE_NO_ENTRANCE) &&
 	        may_hear_old_news(world, domain->home))

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Green is earned: `meshctl status` must not show a domain as verified for more than 15 minutes while its
- * mail bounces, is lost or is stuck, or while a name server answers a relay through which nothing can arrive.
+ * Checks that `meshctl status` never shows a domain as OK for more than 15 minutes while its mail is
+ * bouncing, lost or stuck, or while DNS lists a relay that cannot deliver.
  *
- * Messages are too rare to tell when that is so. Each minute the checker works out what a sender would meet
- * at each name server and each address, and looks into the relays' queues. It reads the screen through
+ * Simulated messages are too infrequent to detect this, so every minute the checker predicts a sender's
+ * result for each name server and address, and inspects the relay queues. It reads the status through
  * core_view.h, as meshd does.
  */
 #pragma once

@@ -8,7 +8,7 @@
 
 #include "proto/util/alloc.h"
 
-/* So many timers in one millisecond mean that the cores keep each other busy for ever. */
+/* More timers than this in one millisecond indicate a livelock. */
 enum { TIMERS_PER_MS_MAX = 200000 };
 
 struct timer {

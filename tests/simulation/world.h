@@ -1,27 +1,25 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The simulated world: the state that all parts of the simulator share, virtual time, and randomness.
+ * The simulated world: shared state, virtual time and randomness.
  *
- * Every honest node runs a real core. Everything around the cores is a model, and everything follows from
- * one seed. The simulator never reads a core's state: it sees effects, DNS answers, the outcome of each
- * message, and what `meshctl status` would show.
+ * Every honest node runs a real core. Everything else is a model, and one seed determines the whole run. The
+ * simulator never inspects a core's internals; it sees only effects, DNS answers, message outcomes and what
+ * `meshctl status` would show.
  *
- *   simulation.c  sets up and runs one seed     node.c        drives a core, carries out its effects
- *   network.c     TCP in the VPN                jobs.c        answers a core's jobs from the models
- *   dns.c         zones and resolvers           mta.c         each member's MTA
- *   mail.c        external senders, queues      crypto.c      fast stand-ins for libsodium
- *   operators.c   operator actions              faults.c      fault injection
- *   byzantine.c   Byzantine members             generator.c   their documents and messages
- *   checker.c     invariants during the run     outcomes.c    verdicts on messages after the run
- *   canaries.c    the way of a canary           alert_checker.c  alerts that operators must get
- *   premises.c    what the invariants assume    status_checker.c  green is earned
- *   rules.c       all rules, and their counts   sabotage.c    a fault on purpose for each rule
- *   commands.c    further commands of meshctl   friend_removals.c    friends who part
- *   addresses.c   addresses that change         static_mx.c   a community without a pool
- *   friend_removal_checker.c  what must hold when friends part
- *   campaign.c    many seeds                    seeds.txt     those of dev/check
+ *   simulation.c  runs one seed                campaign.c                runs many seeds
+ *   node.c        drives a core                seeds.txt                 the seeds for dev/check
+ *   network.c     TCP over the VPN             operators.c, commands.c   operator actions
+ *   jobs.c        runs a core's jobs           friend_removals.c         removing and denying friends
+ *   dns.c         zones and resolvers          faults.c, dead_relay.c    fault injection
+ *   mta.c         relays and ingresses         byzantine.c, adversary.c  Byzantine members
+ *   mail.c        senders and queues           generator.c               their documents and messages
+ *   canaries.c    canary delivery              rules.c                   rule names and counters
+ *   addresses.c   dynamic addresses            checker.c, *_checker.c    invariants during the run
+ *   static_mx.c   communities without a pool   preconditions.c           when the invariants apply
+ *   crypto.c      fast libsodium stubs         outcomes.c                checks on message outcomes
+ *   sabotage.c    one injected bug per rule
  *
- * Each seed runs in a process of its own, so the models never free what lives as long as the world.
+ * Each seed runs in its own process, so the models never free memory that lives as long as the world.
  */
 #pragma once
 
@@ -42,7 +40,7 @@ enum {
 	WORLD_PUBLISHERS = 2,                    /* the first nodes; without a pool they only relay */
 	WORLD_MX_MAX = 3,                        /* MX records of one domain */
 	WORLD_USERS = 5,                         /* local parts that senders use at each domain */
-	UNKNOWN_USER = WORLD_USERS - 1,          /* the one of them that has no mailbox */
+	UNKNOWN_USER = WORLD_USERS - 1,          /* the local part with no mailbox */
 	NODE_SOCKETS_MAX = 128,
 	MESH_PORT = 10655,
 	SMTP_PORT = 25,
@@ -72,17 +70,17 @@ enum fault {
 	FAULT_SMTP_OUT_BLOCKED, /* the node cannot reach port 25 on the Internet */
 	FAULT_SMTP_INTERCEPTED, /* the node's provider answers all outgoing connections to port 25 */
 	FAULT_DISK_FULL,        /* lookup tables, zones and the roster cannot be written */
-	FAULT_RELAY_REFUSES,    /* a rule of its MTA answers 5xx to friends' mail, after the probe */
-	FAULT_RELAY_SWALLOWS,   /* its MTA accepts friends' mail, and discards it */
+	FAULT_RELAY_REFUSES,    /* its MTA passes probes but rejects friends' mail */
+	FAULT_RELAY_SWALLOWS,   /* its MTA accepts and discards friends' mail */
 	FAULT_COUNT
 };
 
-/* How meshd knows a member's public address: the setting `public_address`. */
+/* How meshd learns the member's public address (the `public_address` setting). */
 enum line {
-	LINE_FIXED,      /* the operator enters it */
-	LINE_LOCAL,      /* "auto": an interface has it */
-	LINE_BY_NAME,    /* a host name follows it */
-	LINE_BEHIND_NAT, /* "auto": friends see it */
+	LINE_FIXED,      /* configured by the operator */
+	LINE_LOCAL,      /* "auto": read from an interface */
+	LINE_BY_NAME,    /* a dynamic DNS name */
+	LINE_BEHIND_NAT, /* "auto": reported by friends */
 };
 
 /* A pool that is not delegated, and has no publisher. */
@@ -102,26 +100,26 @@ struct disk {
 struct served_zone {
 	struct served_record *records; /* private to dns.c */
 	unsigned count;
-	const struct node *node;                     /* whose name server it is */
+	const struct node *node;                     /* the publisher */
 	const char *origin;                          /* the name of the pool */
 	uint64_t serial;                             /* 0: the name server has no copy */
-	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE]; /* its publisher's first */
+	uint8_t dnskeys[POOL_KEYS_MAX][DNSKEY_SIZE]; /* the publisher's own key comes first */
 	unsigned dnskey_count;
 	int64_t signed_ms; /* on the world's clock */
 };
 
 /* The MTA and the ingress of an honest node, see mta.h. */
 struct mta {
-	struct admitted_relay roster[WORLD_NODES_MAX]; /* whom the ingress admits */
+	struct admitted_relay roster[WORLD_NODES_MAX]; /* relays that the ingress admits */
 	unsigned roster_count;
 	bool has_moved[WORLD_DOMAINS_MAX]
 	              [WORLD_NODES_MAX];    /* the ingress defers the domain from that relay */
-	struct canary_arrival canaries[32]; /* the latest at its ingress, as a ring */
-	unsigned canary_count;              /* ever */
+	struct canary_arrival canaries[32]; /* ring buffer of recent arrivals */
+	unsigned canary_count;              /* total arrivals */
 	struct mta_route *routes;
 	unsigned route_count;
-	uint8_t pin[PIN_SIZE];                              /* of its TLS key */
-	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1]; /* where it answers the probe (SPEC 11.2) */
+	uint8_t pin[PIN_SIZE];                              /* TLS key pin */
+	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1]; /* names it answers probes for (SPEC 11.2) */
 	bool is_unlisted[WORLD_DOMAINS_MAX][WORLD_USERS];   /* the home's recipient list lacks that user */
 	int64_t accepts_since_ms[WORLD_DOMAINS_MAX];        /* 0: no route that accepts new mail */
 	struct backlog {
@@ -150,54 +148,54 @@ struct node {
 	int64_t tick_ms;         /* when core_tick() is scheduled; NEVER_MS: not at all */
 	unsigned busy_ticks;     /* consecutive ticks after which the next was due at once */
 	int64_t writing_ms;      /* when the last pending write of tables or a zone completes */
-	int64_t silent_until_ms; /* its VPN drops all packets, for too short a time to be a fault */
+	int64_t silent_until_ms; /* end of a VPN stall too brief to count as a fault */
 	int64_t fault_since_ms[FAULT_COUNT];
 	int64_t fault_until_ms[FAULT_COUNT];
 	struct disk disk, backup;
-	bool has_port25_shut; /* for meshd's outgoing connections, all the time; its MTA has a smarthost */
-	bool has_lost_disk;   /* or its state, and has not been connected to a friend since */
+	bool has_port25_shut; /* permanently, for meshd's outbound probes; the MTA uses a smarthost */
+	bool has_lost_disk;   /* lost its disk or state and has not reconnected to a friend yet */
 	int64_t reset_ms;     /* when it last changed its TLS key, or lost its disk or its state */
 	struct socket *sockets[NODE_SOCKETS_MAX];
 	unsigned socket_count;
 	struct address vpn;
 	struct address public; /* length 0: none */
 	enum line line;
-	struct address named_public;  /* what its host name has, if LINE_BY_NAME */
-	struct network_view *network; /* what its core was told last; NULL: nothing */
+	struct address named_public;  /* current value of its dynamic DNS name */
+	struct network_view *network; /* last view passed to the core, or NULL */
 	int64_t log_hour;             /* the hour of the run in which it wrote `log_count` lines */
 	unsigned log_count;
 
 	/* The operator's configuration. */
 	bool is_installed;
 	unsigned setup_steps_left;
-	int64_t setup_ms; /* of the latest setup step */
+	int64_t setup_ms; /* time of the latest setup step */
 	bool relays, publishes, drains;
-	bool has_left;         /* has typed `leave`; `relays` stays set while a static MX needs it */
+	bool has_left;         /* ran `leave`; `relays` stays set while a static MX needs it */
 	bool has_relay_queue;  /* its relay's MTA exists, even if `relays` is false */
-	bool has_undone_relay; /* a server that knows no friend has port 25 */
+	bool has_undone_relay; /* port 25 now belongs to a server that rejects friends' mail */
 	unsigned departures;   /* counts the times that it has left */
 	bool has_spare_pool;
 	unsigned quota_messages; /* 0: the default */
 	bool friends[WORLD_NODES_MAX];
 	bool denies[WORLD_NODES_MAX];       /* that friend may not carry its mail */
-	int64_t parted_ms[WORLD_NODES_MAX]; /* when it last typed `friend remove`; 0: never */
+	int64_t parted_ms[WORLD_NODES_MAX]; /* when it last ran `friend remove`; 0: never */
 	struct former {
 		int64_t removed_s; /* as in struct former_friend; 0: `friends` has no such line */
 		bool is_forwarded;
 		bool has_link;                 /* the managed VPN still has that peer */
-	} former[WORLD_NODES_MAX];             /* counts only while that member is not a friend again */
+	} former[WORLD_NODES_MAX];             /* ignored once that member is a friend again */
 	bool planned_friends[WORLD_NODES_MAX]; /* keys that the two operators have agreed to exchange */
 	bool blocks[WORLD_NODES_MAX];
 	bool releases[WORLD_NODES_MAX];   /* the queued mail of that blocked member is not held */
 	int64_t unblocked_ms;             /* when a block was last lifted */
-	int64_t configured_ms;            /* of the latest change of the configuration, or start of meshd */
+	int64_t configured_ms;            /* time of the last configuration change or meshd start */
 	struct address configured_public; /* lags behind `public` after a change of address */
-	struct address static_addresses[CARD_SELECTED_MAX]; /* of its name, if there is no pool */
+	struct address static_addresses[CARD_SELECTED_MAX]; /* its MX host's addresses, without a pool */
 	unsigned static_address_count;
 
-	/* What meshd has told the operator about each own domain. */
-	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert has come, and no all-clear yet */
-	int64_t alerted_ms[WORLD_DOMAINS_MAX]; /* of the latest alert or all-clear */
+	/* Alerts that the operator has received, per local domain. */
+	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert is active */
+	int64_t alerted_ms[WORLD_DOMAINS_MAX]; /* when an alert was last raised or cleared */
 	unsigned relay_alerts;                 /* alerts and recovery notices about withdrawn relays */
 
 	struct mta mta;
@@ -214,15 +212,15 @@ struct domain {
 	unsigned index;
 	char name[DOMAIN_LENGTH_MAX + 1];
 	struct node *home;     /* where the owner wants the mail */
-	struct node *old_home; /* where the owner wanted it until `moved_ms`; NULL: nowhere else */
+	struct node *old_home; /* the home before `moved_ms`, or NULL */
 	struct node *new_home; /* has the mailboxes ahead of a move; NULL: none */
 	int64_t moved_ms;
 	struct move *move;                      /* private to operators.c; NULL: none has begun */
 	bool has_moved;                         /* a move has begun */
 	bool is_claimed[WORLD_NODES_MAX];       /* it is in that operator's `domains` file */
 	bool has_mailbox[WORLD_NODES_MAX];      /* it is a local domain of that MTA */
-	bool was_named[WORLD_NODES_MAX];        /* its MX has named that member at some time */
-	bool has_static_route[WORLD_NODES_MAX]; /* that operator has assigned it to `home` */
+	bool was_named[WORLD_NODES_MAX];        /* its MX has pointed to that member at some time */
+	bool has_static_route[WORLD_NODES_MAX]; /* that operator added a static route to `home` */
 
 	struct domain_mx mx[WORLD_MX_MAX];
 	unsigned mx_count;
@@ -239,7 +237,7 @@ struct pool {
 	struct pool_server {
 		char name[DOMAIN_LENGTH_MAX + 1];
 		struct node *node;
-		struct address address; /* as the parent zone has it */
+		struct address address; /* as delegated in the parent zone */
 	} servers[WORLD_PUBLISHERS];
 };
 
@@ -247,16 +245,16 @@ struct pool {
 struct internet_host {
 	const struct node *owner; /* the member that has or had it; NULL: none */
 	int64_t foreign_since_ms; /* when an unrelated MTA took it over; 0: none did */
-	bool is_byzantine_choice; /* a Byzantine card has named it */
+	bool is_byzantine_choice; /* a Byzantine card has listed it */
 };
 
 /* A scheduled callback. `subject` and `argument` are those given to schedule_at(). */
 typedef void timer_fn(struct world *world, void *subject, uint64_t argument);
 
 /*
- * Random numbers come in streams. What people and faults do is drawn from one, and what depends on the cores
- * from another. So a seed tells the same story after a change to proto/, and stays useful as a case. The
- * third is for all that a plain world lacks (simulation.h).
+ * Independent random streams. Operator actions and faults use STREAM_SCENARIO, and anything that depends on
+ * the cores uses STREAM_REACTIONS. A seed therefore replays the same incidents after proto/ changes and stays
+ * useful as a regression case. STREAM_COMMANDS is for the features that --plain disables.
  */
 enum stream { STREAM_STORY, STREAM_REACTIONS, STREAM_COMMANDS, STREAM_COUNT };
 
@@ -265,9 +263,9 @@ struct world {
 	uint64_t random_state[STREAM_COUNT];
 	enum stream stream; /* in use now; a timer inherits it from the code that schedules it */
 	int64_t now_ms;
-	int64_t heal_ms;         /* all faults end then, and no new ones begin */
-	int64_t edited_ms;       /* of the latest change of any node's configuration, or loss of its state */
-	int64_t silent_until_ms; /* the latest of all nodes */
+	int64_t heal_ms;           /* when all faults end */
+	int64_t edited_ms;         /* time of the last configuration change or state loss on any node */
+	int64_t silent_until_ms;   /* the maximum over all nodes */
 	int64_t queue_lifetime_ms; /* at every relay */
 	bool is_mild;              /* see struct simulation_options */
 	bool wants_trace;
@@ -286,7 +284,7 @@ struct world {
 	struct node nodes[WORLD_NODES_MAX];
 	unsigned node_count;
 	int64_t cut_until_ms[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* no VPN path between the two */
-	bool vpn_links_friends_only; /* as the VPN of `meshctl init` does; otherwise it links everybody */
+	bool vpn_links_friends_only; /* a managed VPN, as from `meshctl init`; otherwise a full mesh */
 	struct domain domains[WORLD_DOMAINS_MAX];
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
@@ -301,7 +299,7 @@ struct world {
 	struct checker *checker;     /* private to checker.c */
 };
 
-/* Returns an empty world at time 0, never NULL. It counts its verdicts into `verdicts`. */
+/* Returns an empty world at time 0, never NULL. Rule checks are counted in `rule_counts`. */
 struct world *world_create(uint64_t seed, struct verdicts *verdicts);
 
 /* Runs all timers up to and including `until_ms`, or until a rule breaks. */
@@ -313,7 +311,7 @@ void schedule_at(struct world *world, int64_t at_ms, timer_fn *callback, void *s
 /* Calls `callback` after `delay_ms`. */
 void schedule_in(struct world *world, int64_t delay_ms, timer_fn *callback, void *subject, uint64_t argument);
 
-/* Makes `stream` the one in use. Returns the one before, to which the caller switches back. */
+/* Switches to `stream` and returns the previous stream for the caller to restore. */
 enum stream random_switch(struct world *world, enum stream stream);
 
 /* Returns a uniform number from 0 to `max`, both included. */
@@ -325,16 +323,16 @@ unsigned random_index(struct world *world, unsigned count);
 /* Returns a number from 1 to `max` in which every order of magnitude is equally likely. */
 uint64_t random_magnitude(struct world *world, uint64_t max);
 
-/* Returns true in `percent` of 100 calls. */
+/* Returns true with a probability of `percent`/100. */
 bool random_chance(struct world *world, unsigned percent);
 
 /* Fills `out` with `size` random bytes. */
 void random_bytes(struct world *world, uint8_t *out, size_t size);
 
-/* Returns a duration of minutes, hours or a day and a half, cut short so that it ends by `heal_ms`. */
+/* Returns a random duration of up to 36 hours, capped so that it ends by `heal_ms`. */
 int64_t random_duration(struct world *world);
 
-/* Return any node, honest or not, and any domain. */
+/* Return a random node (possibly Byzantine) or a random domain. */
 struct node *random_node(struct world *world);
 struct domain *random_domain(struct world *world);
 
@@ -355,5 +353,5 @@ struct time_text {
 	char text[32];
 };
 
-/* Returns the time of the world, such as "1d 07:45:56". */
+/* Formats the simulated time, such as "1d 07:45:56". */
 struct time_text world_time(const struct world *world);
