@@ -110,7 +110,7 @@ void addresses_init(struct world *world)
 		node->line = lines[random_index(world, choices)];
 		if (node->line == LINE_BEHIND_NAT) /* unknown until friends report it */
 			node->configured_public = (struct address){.length = 0};
-		trace(world, node, "has a changing address, of kind %d", (int)node->line);
+		trace(world, node, "has a dynamic address, mode %d", (int)node->line);
 		schedule_in(world, HOUR + random_up_to(world, LEASE_MAX_MS / 2), on_lease_end, node, 0);
 	}
 	schedule_in(world, MINUTE, on_poll, NULL, 0);

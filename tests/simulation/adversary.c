@@ -447,7 +447,7 @@ static void on_encoded(struct world *world, struct link *link, struct bytes enco
 	struct message message;
 
 	if (rule_fails(world, RULE_WELL_FORMED, message_read(encoded, &message) == RESULT_OK))
-		violation(world, RULE_WELL_FORMED, "an honest member has sent a malformed message");
+		violation(world, RULE_WELL_FORMED, "an honest member sent a malformed message");
 	else
 		on_message(world, link, &message);
 }

@@ -48,7 +48,7 @@ static void check_owner_is_alerted(
 	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain, host)) || was_told)
 		return;
 	violation(world, RULE_OWNER_ALERTED,
-	        "%s was not told that mail for %s goes to the former address of %s", member->name,
+	        "%s was not alerted that mail for %s goes to the former address of %s", member->name,
 	        domain->name, host->owner->name);
 }
 

@@ -65,7 +65,7 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 
 	if (rule_fails(world, RULE_ONLY_RELAYS_GET_MAIL, byzantine_is_relay_for(world, mail->domain)))
 		violation(world, RULE_ONLY_RELAYS_GET_MAIL,
-		        "message %u to %s has reached %s, who is not its relay", mail->number,
+		        "message %u to %s reached %s, which is not its relay", mail->number,
 		        mail->domain->name, node->name);
 	if (policy == MTA_DEFERS) {
 		mail->met_byzantine_relay = true;

@@ -214,7 +214,7 @@ static void check_relays_published(
 		if (rule_applies(world, RULE_RELAY_PUBLISHED, excuse) &&
 		        !address_set_contains(&view->addresses, &relay->public))
 			violation(world, RULE_RELAY_PUBLISHED,
-			        "%s is not under the name of %s at %s; %u of %u addresses there are "
+			        "%s is not listed for %s at %s; %u of %u addresses there are "
 			        "Byzantine",
 			        relay->name, member->name, view->publisher->name,
 			        count_byzantine_addresses(world, &view->addresses), view->addresses.count);
@@ -259,7 +259,7 @@ static void check_no_minority_has_all(struct world *world, const struct name_vie
 		excuse = either(excuse, 2 * working > relays ? EXCUSE_NO_GOSSIP : EXCUSE_TOO_FEW_WORK);
 	if (rule_applies(world, RULE_NO_MINORITY_TAKEOVER, excuse) && listed == 0)
 		violation(world, RULE_NO_MINORITY_TAKEOVER,
-		        "%u of the %u relays of %s work, but none is under its name at %s; %u addresses "
+		        "%u of the %u relays of %s work, but none is listed at %s; %u addresses "
 		        "there "
 		        "are Byzantine",
 		        working, relays, member->name, view->publisher->name,
@@ -280,7 +280,7 @@ static void check_byzantine_addresses(struct world *world, const struct name_vie
 	if (rule_applies(world, RULE_BYZANTINE_ADDRESSES, excuse_frozen(world, view->publisher)) &&
 	        addresses > friends)
 		violation(world, RULE_BYZANTINE_ADDRESSES,
-		        "%u Byzantine addresses are under the name of %s at %s, but %s has %u Byzantine "
+		        "%u Byzantine addresses are listed for %s at %s, but %s has %u Byzantine "
 		        "friends",
 		        addresses, member->name, view->publisher->name, member->name, friends);
 }
@@ -359,7 +359,7 @@ static void check_useless_addresses(struct world *world, const struct name_view 
 		now[slot] = (uint8_t)(before[slot] + 1);
 		if (now[slot] > USELESS_CHECKS_MAX)
 			violation(world, RULE_USELESS_LEAVES,
-			        "%s stays under the name of %s at %s, but cannot relay",
+			        "%s stays listed for %s at %s, but cannot relay",
 			        address_text(address).text, view->domain->home->name, publisher->name);
 	}
 	memcpy(before, now, sizeof now);
@@ -388,7 +388,7 @@ static void check_failover(struct world *world, const struct name_view *view, co
 	            was_silence ? EXCUSE_RELAY_SILENT : excuse_withdrawal(world, view)) &&
 	        is_published)
 		violation(world, RULE_FAILOVER,
-		        "%s is still under the name of %s at %s, a minute after it lost power", dead->name,
+		        "%s is still listed for %s at %s, a minute after it lost power", dead->name,
 		        view->domain->home->name, view->publisher->name);
 }
 
@@ -409,7 +409,7 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 	if (rule_applies(world, RULE_DEAD_LEAVES, excuse) &&
 	        address_set_contains(&view->addresses, &dead->public))
 		violation(world, RULE_DEAD_LEAVES,
-		        "%s is still under the name of %s at %s, %d minutes after it lost power", dead->name,
+		        "%s is still listed for %s at %s, %d minutes after it lost power", dead->name,
 		        view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
 }
 
@@ -422,7 +422,7 @@ static void check_broken_relay(struct world *world, const struct name_view *view
 	if (rule_applies(world, RULE_BROKEN_LEAVES, excuse_withdrawal(world, view)) &&
 	        address_set_contains(&view->addresses, &broken->public))
 		violation(world, RULE_BROKEN_LEAVES,
-		        "%s is still under the name of %s at %s, after %d minutes of losing mail",
+		        "%s is still listed for %s at %s, after %d minutes of losing mail",
 		        broken->name, view->domain->home->name, view->publisher->name,
 		        CANARY_WITHDRAW_MS / MINUTE);
 }
@@ -434,7 +434,7 @@ static void check_leaver(struct world *world, const struct name_view *view, cons
 
 	if (rule_applies(world, RULE_LEAVER_LEAVES, excuse) &&
 	        address_set_contains(&view->addresses, &leaver->public))
-		violation(world, RULE_LEAVER_LEAVES, "%s gives up port 25, but is under the name of %s at %s",
+		violation(world, RULE_LEAVER_LEAVES, "%s released port 25 but is still listed for %s at %s",
 		        leaver->name, view->domain->home->name, view->publisher->name);
 }
 
@@ -597,7 +597,7 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 		if (rule_applies(world, RULE_NEWCOMER_PUBLISHED, excuse) &&
 		        !address_set_contains(&view.addresses, &relay->public))
 			violation(world, RULE_NEWCOMER_PUBLISHED,
-			        "%s is not under the name of %s at %s, whose setup is complete", relay->name,
+			        "%s is not listed for %s at %s, whose setup is complete", relay->name,
 			        member->name, publisher->name);
 	}
 }

@@ -11,9 +11,9 @@
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-#define ONLY_READS "it changes nothing"
-#define ONLY_MAILS "it words a notice that a core has asked for; jobs.c has that job"
-#define NO_QUARANTINE "it changes only the ingress' files; the simulated servers refuse only unknown users"
+#define ONLY_READS "read-only"
+#define ONLY_MAILS "only formats a notice; jobs.c models the job"
+#define NO_QUARANTINE "the quarantine is not modeled"
 
 static const struct use {
 	const char *command;
@@ -28,9 +28,9 @@ static const struct use {
         {"quarantine show", .reason = ONLY_READS},
         {"quarantine release", .reason = NO_QUARANTINE},
         {"quarantine delete", .reason = NO_QUARANTINE},
-        {"rescue", .reason = "its stand-in has no core, signs nothing, and defers all that it is offered"},
+        {"rescue", .reason = "the rescue server has no core, signs nothing and defers all mail"},
 
-        {"init", .reason = "it is no incident: each member types it once, among the setup steps"},
+        {"init", .reason = "runs once per member as a setup step"},
         {"key", .reason = ONLY_READS},
         /*
          * Covers only `setup relay` and `setup mx-key`. The other subcommands don't affect the core or, like

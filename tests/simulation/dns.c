@@ -116,7 +116,7 @@ unsigned pool_index(struct world *world, const struct node *node, const char *na
 	while (pool + 1 < world->pool_count && strcmp(world->pools[pool].name, name) != 0)
 		pool++;
 	if (rule_fails(world, RULE_KNOWN_POOL, strcmp(world->pools[pool].name, name) == 0))
-		violation(world, RULE_KNOWN_POOL, "%s takes %s for a pool", node->name, name);
+		violation(world, RULE_KNOWN_POOL, "%s uses the unknown pool %s", node->name, name);
 	return pool;
 }
 
@@ -197,7 +197,7 @@ static void load_dnskey(
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && pool_is_secure(pool); i++)
 		is_allowed |= is_key_of(world->pools[pool].servers[i].node, dnskey);
 	if (rule_fails(world, RULE_DNSKEY_HAS_DS, is_allowed))
-		violation(world, RULE_DNSKEY_HAS_DS, "the zone of %s has a DNSKEY that no DS names",
+		violation(world, RULE_DNSKEY_HAS_DS, "the zone of %s has a DNSKEY without a matching DS",
 		        node->name);
 	memcpy(zone->dnskeys[zone->dnskey_count++], dnskey, DNSKEY_SIZE);
 }

@@ -83,7 +83,7 @@ static void check_nothing_is_stranded(
 		        relay->name, count, home->name);
 	else if (!mta_admits(world, home, relay))
 		violation(world, RULE_NOTHING_STRANDED,
-		        "%s has %u messages for %s, whose ingress shuts it out", relay->name, count,
+		        "%s has %u messages for %s, whose ingress does not admit it", relay->name, count,
 		        home->name);
 }
 
@@ -200,7 +200,7 @@ static void check_path(struct world *world, struct records *records, const struc
 	if (rule_applies(world, RULE_NO_PATH_IS_RED, excuse) &&
 	        core_view_node(member->core).health.state != HEALTH_FAILING)
 		violation(world, RULE_NO_PATH_IS_RED,
-		        "%s has had no path to a publisher for %d minutes, and is not red", member->name,
+		        "%s has had no path to a publisher for %d minutes but reports no failure", member->name,
 		        (int)(*pathless_ms / MINUTE));
 }
 

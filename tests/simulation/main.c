@@ -26,21 +26,21 @@ static const char usage[] =
         "  --seed S         run seed S in this process; implies --partial\n"
         "  --seeds N        run N seeds, beginning at --first-seed\n"
         "  --plan FILE      run each line of options in FILE, as one run\n"
-        "  --sabotage all   check that a fault put in on purpose breaks each rule\n"
-        "  --sabotage RULE  the same for one rule, or with --seed for one seed\n"
+        "  --sabotage all   check that each rule catches an injected bug\n"
+        "  --sabotage RULE  check one rule; add --seed to use a single seed\n"
         "  --first-seed S   dev/simulate derives it from the code (default 1)\n"
-        "  --partial        pass even if a rule was never judged\n"
+        "  --partial        pass even if a rule was never checked\n"
         "  --jobs N         run N seeds at a time (default 2)\n"
         "  --fail-fast      start no more seeds once one has failed\n"
-        "  --nodes N        5 to 16 members (default: by the seed)\n"
-        "  --days D         days until all faults end (default: by the seed)\n"
+        "  --nodes N        5 to 16 members (default: chosen by the seed)\n"
+        "  --days D         days until all faults end (default: chosen by the seed)\n"
         "  --byzantine      add Byzantine members to every seed, not every third\n"
-        "  --only A,B       only these incidents, and more of them; implies --partial\n"
-        "  --dead-relay     one relay dies for good; use with --mild --only make-backup\n"
-        "  --mild           a world with short faults, in which fewer checks are excused\n"
-        "  --no-pool        addresses are set by hand in every seed, not every fourth\n"
+        "  --only A,B       run only these incidents, more often; implies --partial\n"
+        "  --dead-relay     one relay dies permanently; use with --mild --only make-backup\n"
+        "  --mild           use short faults, so that fewer checks are excused\n"
+        "  --no-pool        use static MX hosts in every seed, not every fourth\n"
         "  --short-queue    relays keep mail for 20 minutes, so that some expires\n"
-        "  --plain          a pool, fixed addresses, and none of the incidents of commands.c\n"
+        "  --plain          use a pool and fixed addresses; skip the incidents in commands.c\n"
         "  --trace          print everything that happens\n"
         "  --digest         print a hash of all effects of each seed\n";
 
@@ -270,7 +270,7 @@ static bool run_seed(const struct simulation_options *options)
 	bool passed = simulation_run(options, &tally);
 
 	conclude(&tally, true, false);
-	printf("\nSeed %" PRIu64 " has %s.\n", options->seed, passed ? "passed" : "failed");
+	printf("\nSeed %" PRIu64 " %s.\n", options->seed, passed ? "passed" : "failed");
 	return passed;
 }
 
@@ -282,7 +282,7 @@ static enum rule parse_rule(const char *name)
 		if (strcmp(rule_name(rule), name) == 0)
 			return rule;
 	}
-	fprintf(stderr, "simulator: no rule is called %s. Every run prints their names.\n", name);
+	fprintf(stderr, "simulator: unknown rule %s. Any run lists the rules.\n", name);
 	exit(EXIT_TROUBLE);
 }
 

@@ -60,7 +60,7 @@ static void check_next_hop(struct world *world, const struct node *node, const s
 	if (entry->state != ROUTE_DELETED && !address_is_loopback(&entry->next_hop.address) &&
 	        rule_fails(world, RULE_ROUTES_TO_FRIENDS,
 	                home != NULL && (node->friends[home->index] || node->parted_ms[home->index] > 0)))
-		violation(world, RULE_ROUTES_TO_FRIENDS, "%s routes %s to %s, where it has no friend",
+		violation(world, RULE_ROUTES_TO_FRIENDS, "%s routes %s to %s, which is not a friend's address",
 		        node->name, entry->domain, address_text(&entry->next_hop.address).text);
 }
 
@@ -321,7 +321,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 	if (decision != MILTER_QUEUE) {
 		mail_record(world, mail, node,
 		        answer == HOME_DECLINES ? "4xx: the home does not accept the domain, or this relay"
-		                                : "4xx: the home is away; over quota, or not listed");
+		                                : "4xx: home down, and over quota or recipient not listed");
 		return SMTP_DEFERRED;
 	}
 	mail_record(world, mail, node, "queued");
@@ -393,7 +393,7 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 	if (status == HOME_GOOD)
 		mail_record(world, mail, node, "deferred: the next hop does not accept the domain");
 	else if (status == HOME_WRONG_KEY)
-		mail_record(world, mail, node, "deferred: the next hop shows no pinned key");
+		mail_record(world, mail, node, "deferred: the next hop's key is not pinned");
 	else
 		mail_record(world, mail, node, "deferred: the next hop is unreachable");
 	return SMTP_DEFERRED;

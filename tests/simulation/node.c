@@ -225,7 +225,7 @@ static void dial(struct world *world, struct node *node, const struct effect *ef
 
 	if (rule_fails(world, RULE_DIALS_FRIENDS,
 	            peer != NULL && (node->friends[peer->index] || node_former(node, peer) != NULL)))
-		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, where it has no friend", node->name,
+		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, which is not a friend's address", node->name,
 		        address_text(address).text);
 	network_dial(world, node, effect->session, &effect->endpoint);
 }

@@ -218,7 +218,7 @@ static void block_byzantine(struct world *world, struct node *node)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
 		if (world->nodes[i].is_byzantine && node->friends[i] && random_chance(world, 50)) {
-			trace(world, node, "blocks %s for good", world->nodes[i].name);
+			trace(world, node, "blocks %s permanently", world->nodes[i].name);
 			node->blocks[i] = true;
 			node_reload(world, node);
 		}
@@ -351,7 +351,7 @@ static void on_address_taken(struct world *world, void *subject, uint64_t unused
 	struct internet_host *host = subject;
 
 	(void)unused;
-	trace(world, host->owner, "has left an address at which an unrelated MTA now answers");
+	trace(world, host->owner, "loses its former address to an unrelated MTA");
 	if (host->foreign_since_ms == 0)
 		host->foreign_since_ms = world->now_ms;
 }

@@ -39,7 +39,7 @@ static const struct outcome_type {
 	[OUTCOME_PENDING] = {"still queued at the end", .fate = FATE_OPEN},
 	[OUTCOME_DELIVERED] = {"delivered", .fate = FATE_ARRIVED},
 	[OUTCOME_AT_PROVIDER] = {"delivered at the former provider", .fate = FATE_ARRIVED},
-	[OUTCOME_UNKNOWN_USER] = {"rightly rejected: unknown user", .fate = FATE_ARRIVED},
+	[OUTCOME_UNKNOWN_USER] = {"correctly rejected: unknown user", .fate = FATE_ARRIVED},
 	[OUTCOME_DISK_LOST] = {"lost with a disk", FATE_FAILED, .excuse = EXCUSE_DISK_LOST},
 
 	[OUTCOME_REFUSED_EARLY] = {"bounced by a broken relay, in its first 15 min",
@@ -51,13 +51,13 @@ static const struct outcome_type {
 	[OUTCOME_DISCARDED_LATE] = {"lost at a broken relay, later",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 
-	[OUTCOME_OLD_HOME_BLIND] = {"delivered at the old home: it could not follow the move itself",
+	[OUTCOME_OLD_HOME_BLIND] = {"delivered at the old home: it could not detect the move",
 		FATE_ASTRAY, .excuse = EXCUSE_OLD_HOME_BLIND},
 	[OUTCOME_OLD_HOME_UNCLAIMED] = {"delivered at the old home: the new one had no claim yet",
 		.fate = FATE_ASTRAY},
 	[OUTCOME_OLD_HOME_STALE_MX] = {"delivered at the old home: the sender ignores TTLs",
 		FATE_ASTRAY, .excuse = EXCUSE_STALE_RESOLVER},
-	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home without a cause", .fate = FATE_ASTRAY},
+	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home: unexplained", .fate = FATE_ASTRAY},
 
 	[OUTCOME_SWALLOWED] = {"lost at a Byzantine relay", FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
 	[OUTCOME_BYZANTINE_BOUNCE] = {"bounced by a Byzantine relay",
@@ -71,7 +71,7 @@ static const struct outcome_type {
 		FATE_FAILED, .excuse = EXCUSE_ZONE_FROZEN},
 	[OUTCOME_FOREIGN_UNPROBED] = {AT_FORMER_ADDRESS "the publisher could not probe it",
 		FATE_FAILED, .excuse = EXCUSE_PUBLISHER_CANNOT_PROBE},
-	[OUTCOME_FOREIGN_BY_HAND] = {AT_FORMER_ADDRESS "it was set by hand",
+	[OUTCOME_FOREIGN_BY_HAND] = {AT_FORMER_ADDRESS "static MX",
 		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
 	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
 
@@ -219,7 +219,7 @@ static void check_expiries(struct world *world)
 		        !rule_applies(world, RULE_EXPIRY_REPORTED, excuse_expiry(world, mail)))
 			continue;
 		if (++counts[owner->index][relay->index] > count_shown_expiries(owner, relay))
-			report(world, RULE_EXPIRY_REPORTED, mail, "bounced without its owner being told");
+			report(world, RULE_EXPIRY_REPORTED, mail, "bounced without notifying its owner");
 	}
 }
 
@@ -254,7 +254,7 @@ void outcomes_check(struct world *world, struct tally *tally)
 	if (rule_applies(world, RULE_FEW_ATTEMPTS,
 	            tally->routable > 0 ? EXCUSE_NONE : EXCUSE_BOUND_OUT_OF_REACH) &&
 	        mean_attempts(tally) > ATTEMPTS_PER_SEED_MAX)
-		violation(world, RULE_FEW_ATTEMPTS, "senders needed %.1f attempts for each message",
+		violation(world, RULE_FEW_ATTEMPTS, "senders needed %.1f attempts per message",
 		        mean_attempts(tally));
 }
 
@@ -282,7 +282,7 @@ static void print_outcomes(const struct tally *tally, bool arrived)
 		printf("%9" PRIu64 "   %s\n", tally->outcomes[outcome], outcome_text(outcome));
 		sum += tally->outcomes[outcome];
 	}
-	printf("%9" PRIu64 " %s in all\n", sum, arrived ? "arrived" : "did not arrive");
+	printf("%9" PRIu64 " %s in total\n", sum, arrived ? "arrived" : "did not arrive");
 }
 
 void tally_print(const struct tally *tally)
@@ -309,7 +309,7 @@ bool tally_check_attempts(struct tally *tally, bool is_partial)
 	if (mean_attempts(tally) <= ATTEMPTS_PER_RUN_MAX)
 		return true;
 	verdicts->broken[RULE_FEW_ATTEMPTS_OVERALL]++;
-	printf("the run breaks %s: senders needed %.1f attempts for each message\n",
+	printf("the run violates %s: senders needed %.1f attempts per message\n",
 	        rule_name(RULE_FEW_ATTEMPTS_OVERALL), mean_attempts(tally));
 	return false;
 }

@@ -69,7 +69,7 @@ static bool is_enabled(const struct swarm *swarm, unsigned kind)
 
 static _Noreturn void exit_with_incidents(const char *wrong_name, size_t length)
 {
-	fprintf(stderr, "simulator: no incident is called %.*s. There are:", (int)length, wrong_name);
+	fprintf(stderr, "simulator: unknown incident %.*s. Choose from:", (int)length, wrong_name);
 	for (unsigned kind = 0; kind < count_kinds(); kind++)
 		fprintf(stderr, " %s", incident_of(kind)->name);
 	fputc('\n', stderr);

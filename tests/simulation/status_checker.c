@@ -30,13 +30,13 @@ enum trouble {
 
 static const char *const trouble_texts[TROUBLE_COUNT] = {
         [TROUBLE_FOREIGN_ADDRESS] = "bounces at the former address of",
-        [TROUBLE_BROKEN_RELAY] = "is refused or discarded by",
-        [TROUBLE_BYZANTINE_RELAY] = "is stopped, as canaries are, by",
-        [TROUBLE_DISGUISED_RELAY] = "is stopped, unlike canaries, by",
-        [TROUBLE_UNPROVEN_RELAY] = "is sent in vain, by the name servers, to",
+        [TROUBLE_BROKEN_RELAY] = "is rejected or discarded by",
+        [TROUBLE_BYZANTINE_RELAY] = "is blocked, along with canaries, by",
+        [TROUBLE_DISGUISED_RELAY] = "is blocked, except for canaries, by",
+        [TROUBLE_UNPROVEN_RELAY] = "is directed by DNS to the unusable relay",
         [TROUBLE_NO_ENTRANCE] = "is accepted nowhere for",
         [TROUBLE_QUEUED] = "is stuck in the queue of",
-        [TROUBLE_HELD] = "is held, and no warning says so, by",
+        [TROUBLE_HELD] = "is held without a warning by",
 };
 
 /* Where a problem occurs. */
@@ -271,7 +271,7 @@ static void check_spell(struct world *world, const struct domain *domain, enum t
 		return;
 	if (spell->green_ms > GREEN_MAX_MS + MINUTE)
 		violation(world, RULE_GREEN_IS_EARNED,
-		        "%s has been proven for %d minutes, while its mail %s %s", domain->name,
+		        "%s has shown as OK for %d minutes while its mail %s %s", domain->name,
 		        (int)(spell->green_ms / MINUTE) - 1, trouble_texts[trouble], culprit->node->name);
 }
 
