@@ -123,7 +123,7 @@ static void store(struct scenario *scenario, struct effect *effect)
 	effect->data = NULL;
 }
 
-static void carry_out_effects(struct scenario *scenario)
+static void apply_effects(struct scenario *scenario)
 {
 	struct effect effect;
 
@@ -177,7 +177,7 @@ static void flush_session(struct scenario *scenario)
 	while (output->length > 0) {
 		core_recv(scenario->agent.core, scenario->now, scenario->session_id, buffer_bytes(output));
 		output->length = 0;
-		carry_out_effects(scenario);
+		apply_effects(scenario);
 	}
 }
 
@@ -302,7 +302,7 @@ static void step_store(struct scenario *scenario, struct bytes input)
 	effect_fini(&entry);
 }
 
-static void step_damage(struct scenario *scenario, struct bytes input)
+static void step_corrupt(struct scenario *scenario, struct bytes input)
 {
 	while (input.length > 0 && scenario->stored_count > 0) {
 		struct effect *entry = &scenario->stored[fuzz_take_byte(&input) % scenario->stored_count];
@@ -315,7 +315,7 @@ static void step_damage(struct scenario *scenario, struct bytes input)
 
 static void step_restart(struct scenario *scenario, struct bytes input)
 {
-	static const struct domain_name own_domain = {"luz.test"};
+	static const struct domain_name local_domain = {"luz.test"};
 	static const struct prefix internet = {{ADDRESS_V4_BYTES, {198, 51, 100, 0}}, 24};
 	static const uint8_t seed[32] = {1};
 	struct friend friends[] = {{.name = "ana", .endpoint = vpn_endpoint(1), .is_allowed = true},
@@ -336,7 +336,7 @@ static void step_restart(struct scenario *scenario, struct bytes input)
 	        .test_network_count = 1,
 	        .friends = friends,
 	        .friend_count = ARRAY_COUNT(friends),
-	        .domains = &own_domain,
+	        .domains = &local_domain,
 	        .domain_count = 1};
 
 	for (size_t i = 0; i < ARRAY_COUNT(friends); i++)
@@ -362,7 +362,7 @@ static const struct {
         {'c', step_control}, /* a control socket request */
         {'w', step_wait},    /* seconds */
         {'s', step_store},   /* a name, a newline, a value for the state DB */
-        {'d', step_damage},  /* corrupts the state DB; byte triples of entry, offset, value */
+        {'d', step_corrupt}, /* corrupts the state DB; byte triples of entry, offset, value */
         {'r', step_restart}, /* "a": with public_address auto */
 };
 
@@ -374,10 +374,10 @@ static void run_step(struct scenario *scenario, struct bytes step)
 		if ((uint8_t)steps[i].key == key)
 			steps[i].run(scenario, step);
 	}
-	carry_out_effects(scenario);
+	apply_effects(scenario);
 	pass_time(scenario, STEP_MS);
 	core_tick(scenario->agent.core, scenario->now);
-	carry_out_effects(scenario);
+	apply_effects(scenario);
 }
 
 static void fuzz_scenario(struct bytes input)
@@ -397,7 +397,7 @@ static void fuzz_scenario(struct bytes input)
 		run_step(scenario, fuzz_take_section(&input));
 	for (size_t i = 0; i < ARRAY_COUNT(views); i++)
 		INVARIANT(execute(scenario, json_pack("{s:s}", "command", views[i])));
-	carry_out_effects(scenario);
+	apply_effects(scenario);
 
 	core_destroy(scenario->agent.core);
 	session_fini(&scenario->session);

@@ -9,7 +9,7 @@
 #include "proto/wire/canary.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { PIECE_SIZE = 7 }; /* small, so that lines are split everywhere */
+enum { CHUNK_SIZE = 7 }; /* small, so that lines are split everywhere */
 
 static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {
@@ -52,7 +52,7 @@ static void check_command(const char *line)
 /*
  * Runs one exchange. If TLS is mandatory, no envelope command may be sent and no reply used before it starts.
  */
-static struct exchange_result ask_server(struct transaction *transaction, const struct exchange_plan *plan)
+static struct exchange_result run_exchange(struct transaction *transaction, const struct exchange_plan *plan)
 {
 	struct exchange *exchange = &transaction->exchange;
 	enum exchange_action action = ACTION_READ;
@@ -116,7 +116,7 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 		return;
 	}
 	memcpy(plan.helo, client.helo, sizeof plan.helo);
-	result = ask_server(transaction, &plan);
+	result = run_exchange(transaction, &plan);
 	outcome = verdict_after_reply(&deferrals, 0, &facts).outcome;
 	deferrals_fini(&deferrals);
 
@@ -163,7 +163,7 @@ static void check_message(struct bytes spooled)
 void fuzz_ingress(struct bytes input)
 {
 	static struct transaction transaction;
-	struct bytes commands = fuzz_take_section(&input), piece = bytes_of(commands.data, 0);
+	struct bytes commands = fuzz_take_section(&input), chunk = bytes_of(commands.data, 0);
 	uint8_t *spool = allocate(commands.length + 1, 1);
 	struct relay_session session;
 	size_t spooled = 0;
@@ -187,8 +187,8 @@ void fuzz_ingress(struct bytes input)
 			decide(&transaction, &session);
 		else if (session.request != REQUEST_NONE)
 			relay_session_answer(&session, ANSWER_OK);
-		else if (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0)
-			spooled += relay_session_feed(&session, &settings, &piece, spool + spooled);
+		else if (chunk.length > 0 || (chunk = fuzz_take(&commands, CHUNK_SIZE)).length > 0)
+			spooled += relay_session_feed(&session, &settings, &chunk, spool + spooled);
 		else
 			break;
 		/* A relay would bounce a queued message after 5xx. */

@@ -198,7 +198,7 @@ enum MHD_Result __wrap_MHD_run_wait(struct MHD_Daemon *daemon, int32_t timeout_m
 	enum { ROUNDS = 4 };
 	const struct sockaddr_in browser = {.sin_family = AF_INET};
 	int browser_fd, fd = open_connection(http_request, &browser_fd);
-	char piece[16384];
+	char chunk[16384];
 	ssize_t length;
 
 	(void)timeout_ms;
@@ -206,14 +206,14 @@ enum MHD_Result __wrap_MHD_run_wait(struct MHD_Daemon *daemon, int32_t timeout_m
 	        MHD_add_connection(daemon, fd, (const struct sockaddr *)&browser, sizeof browser) == MHD_YES);
 	for (unsigned i = 0; i < ROUNDS; i++) {
 		MHD_run(daemon);
-		while ((length = read(browser_fd, piece, sizeof piece)) > 0)
-			buffer_append(&http_response, piece, (size_t)length);
+		while ((length = read(browser_fd, chunk, sizeof chunk)) > 0)
+			buffer_append(&http_response, chunk, (size_t)length);
 	}
 	close(browser_fd);
 	return MHD_NO;
 }
 
-static bool names_loopback(struct bytes request)
+static bool mentions_loopback(struct bytes request)
 {
 	char *text = fuzz_string(request);
 
@@ -239,6 +239,6 @@ void fuzz_web(struct bytes input)
 
 	INVARIANT(strstr(response, "text/html") == NULL || strstr(response, "text/plain") != NULL ||
 	          strstr(response, "<script") == NULL);
-	INVARIANT(strstr(response, "HTTP/1.1 200") == NULL || names_loopback(http_request));
+	INVARIANT(strstr(response, "HTTP/1.1 200") == NULL || mentions_loopback(http_request));
 	free(response);
 }

@@ -17,7 +17,7 @@ struct ingress {
 	struct relay_session session;
 	unsigned dot_count; /* final dots sent for the current packet */
 	bool has_accepted;  /* the last reply was a 2xx to the final dot */
-	bool was_away;      /* since the last attempt to connect */
+	bool was_down;      /* since the last attempt to connect */
 };
 
 static bool take_keyword(struct ingress *ingress, const char *keyword)
@@ -54,8 +54,8 @@ static bool connect_home(void *context, const struct next_hop *next_hop)
 	(void)next_hop;
 	INVARIANT(!ingress->is_linked);
 	relay_session_init(&ingress->session);
-	ingress->was_away = take_keyword(ingress, "away");
-	ingress->is_linked = !ingress->was_away;
+	ingress->was_down = take_keyword(ingress, "away");
+	ingress->is_linked = !ingress->was_down;
 	return ingress->is_linked;
 }
 
@@ -98,7 +98,7 @@ static enum link_result send_to_home(void *context, struct bytes data)
 			return LINK_OK;
 		}
 	} else if (take_keyword(ingress, "slow")) {
-		ingress->was_away = true;
+		ingress->was_down = true;
 		return LINK_TIMEOUT;
 	}
 	decoded = allocate(data.length + 1, 1);
@@ -127,7 +127,7 @@ static enum link_result receive_from_home(void *context, struct smtp_reply *out)
 	if (kind == SMTP_LINE_MALFORMED)
 		return LINK_CLOSED;
 	ingress->has_accepted = ingress->dot_count > 0 && out->code / 100 == 2;
-	ingress->was_away = out->code == SMTP_CLOSING;
+	ingress->was_down = out->code == SMTP_CLOSING;
 	return LINK_OK;
 }
 
@@ -173,7 +173,7 @@ void fuzz_milter(struct bytes input)
 		          (command == MILTER_NEGOTIATE || command == MILTER_RCPT || command == MILTER_END));
 		INVARIANT(ingress.dot_count == 0 || command == MILTER_END);
 		INVARIANT(letter != 'd' || ingress.has_accepted);
-		INVARIANT(letter != 'c' || command != MILTER_END || ingress.was_away);
+		INVARIANT(letter != 'c' || command != MILTER_END || ingress.was_down);
 		if (letter == 'y')
 			check_smtp_reply(&reply);
 	}

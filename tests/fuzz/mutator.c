@@ -57,7 +57,7 @@ static struct bytes pick_saved(unsigned *seed)
 }
 
 /* Overwrites a few bytes with SMTP, address, shell or terminal metacharacters. */
-static void sprinkle(uint8_t *data, size_t size, unsigned *seed)
+static void insert_metacharacters(uint8_t *data, size_t size, unsigned *seed)
 {
 	static const char special[] = "\r\n\t \x1b\x7f\xff\"'\\%!@<>(),;:.$|/";
 
@@ -70,7 +70,7 @@ static size_t mutate(uint8_t *data, size_t size, size_t size_max, unsigned *seed
 {
 	if (size == 0 || rand_r(seed) % 3 != 0)
 		return LLVMFuzzerMutate(data, size, size_max);
-	sprinkle(data, size, seed);
+	insert_metacharacters(data, size, seed);
 	return size;
 }
 

@@ -321,7 +321,7 @@ enum dns_security dns_validate(
 static struct worker start_worker(const struct servers *servers)
 {
 	static const struct prefix internet = {{ADDRESS_V4_BYTES, {198, 51, 100, 0}}, 24};
-	static const struct domain_name own_domain = {"luz.test"};
+	static const struct domain_name local_domain = {"luz.test"};
 	static const struct paths paths;
 	static const struct config config = {
 	        .settings = {.name = "luz",
@@ -332,7 +332,7 @@ static struct worker start_worker(const struct servers *servers)
 	                .relay = true,
 	                .test_networks = &internet,
 	                .test_network_count = 1,
-	                .domains = &own_domain,
+	                .domains = &local_domain,
 	                .domain_count = 1},
 	        .resolvers = {{ADDRESS_V4_BYTES, {127, 0, 0, 1}}},
 	        .resolver_count = 1,

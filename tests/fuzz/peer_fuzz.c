@@ -12,7 +12,7 @@
 #include "tests/fuzz/rescue.h"
 #include "tests/fuzz/smarthost.h"
 
-enum { PIECE_SIZE = 13 }; /* small, so that frames are split everywhere */
+enum { CHUNK_SIZE = 13 }; /* small, so that frames are split everywhere */
 
 static const uint8_t secret[SECRET_KEY_SIZE] = {0}, instance[KEY_SIZE] = {1}, ephemeral[KEY_SIZE] = {2};
 
@@ -87,7 +87,7 @@ static unsigned receive(
 {
 	unsigned count = 0;
 
-	while (bytes.length > 0 && session_feed(session, fuzz_take(&bytes, PIECE_SIZE)) == RESULT_OK) {
+	while (bytes.length > 0 && session_feed(session, fuzz_take(&bytes, CHUNK_SIZE)) == RESULT_OK) {
 		struct bytes message;
 
 		while (session_next(session, identity, &message) == RESULT_OK && message.length > 0) {
@@ -125,7 +125,7 @@ static void fuzz_first_bytes(struct bytes input)
 }
 
 /* Handshakes with `session`, sending `payload` in the third message. Returns the sending cipher. */
-static struct noise_cipher shake_hands(
+static struct noise_cipher run_handshake(
         struct session *session, const struct identity *identity, struct bytes payload)
 {
 	static uint8_t frame[NOISE_MESSAGE_MAX];
@@ -184,7 +184,7 @@ static void fuzz_session(struct bytes input)
 		proof = bytes_of(identity.proof, PROOF_SIZE);
 	buffer_append(&payload, proof.data, proof.length);
 	buffer_append(&payload, encoded_hello.data, encoded_hello.length);
-	struct noise_cipher cipher = shake_hands(&session, &identity, buffer_bytes(&payload));
+	struct noise_cipher cipher = run_handshake(&session, &identity, buffer_bytes(&payload));
 
 	if (proof.data == identity.proof)
 		INVARIANT((session.state == SESSION_AUTHENTICATED) ==

@@ -9,7 +9,7 @@
 #include "store/rescue.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { PIECE_SIZE = 7, PIECE_MS = 1000 }; /* small, so that lines are split everywhere */
+enum { CHUNK_SIZE = 7, CHUNK_MS = 1000 }; /* small, so that lines are split everywhere */
 
 static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {.domains = &claimed, .domain_count = 1};
@@ -37,12 +37,12 @@ static void run_connection(struct rescue_server *rescue_server, struct bytes com
 {
 	struct rescue_server_session *session = rescue_server_open(rescue_server, (uint8_t[KEY_SIZE]){1});
 	struct rescue_server_step step = {.is_closed = false};
-	struct bytes piece = bytes_of(commands.data, 0);
+	struct bytes chunk = bytes_of(commands.data, 0);
 	bool is_in_message = false;
 
 	while (!step.is_closed &&
-	        (piece.length > 0 || (piece = fuzz_take(&commands, PIECE_SIZE)).length > 0)) {
-		step = rescue_server_step(session, *now_ms += PIECE_MS, &piece);
+	        (chunk.length > 0 || (chunk = fuzz_take(&commands, CHUNK_SIZE)).length > 0)) {
+		step = rescue_server_step(session, *now_ms += CHUNK_MS, &chunk);
 		check_step(&step, &is_in_message);
 	}
 	rescue_server_close(session);

@@ -7,7 +7,7 @@
 #include "proto/outbound/submission.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { PIECE_SIZE = 7 }; /* small, so that lines are split everywhere */
+enum { CHUNK_SIZE = 7 }; /* small, so that lines are split everywhere */
 
 static const struct domain_name claimed = {"luz.test"};
 static const struct settings settings = {
@@ -49,7 +49,7 @@ static enum exchange_action begin_request(struct link *link, const struct submis
 	return ACTION_READ;
 }
 
-static struct exchange_result ask_exit(struct link *link, const struct submission *session)
+static struct exchange_result run_exchange(struct link *link, const struct submission *session)
 {
 	struct exchange *exchange = &link->exchange;
 	enum exchange_action action;
@@ -79,7 +79,7 @@ static void answer_request(struct link *link, struct submission *session)
 {
 	static const enum exchange_step steps[] = {
 	        [SUBMIT_RECIPIENT] = STEP_RCPT, [SUBMIT_DATA] = STEP_DATA, [SUBMIT_END] = STEP_MESSAGE};
-	struct exchange_result result = ask_exit(link, session);
+	struct exchange_result result = run_exchange(link, session);
 	struct reason reason = exchange_reason(&result);
 	unsigned code = exit_reply_code(&result);
 
@@ -101,9 +101,9 @@ static void check_output(const struct submission *session, bool quotes_exit)
 }
 
 /* Consumes the next chunk. Stops at a newline, because input pipelined after STARTTLS is discarded. */
-static struct bytes take_piece(struct bytes *commands)
+static struct bytes take_chunk(struct bytes *commands)
 {
-	size_t length = commands->length < PIECE_SIZE ? commands->length : PIECE_SIZE;
+	size_t length = commands->length < CHUNK_SIZE ? commands->length : CHUNK_SIZE;
 	const uint8_t *end = memchr(commands->data, '\n', length);
 
 	return fuzz_take(commands, end != NULL ? (size_t)(end - commands->data) + 1 : length);
@@ -112,12 +112,12 @@ static struct bytes take_piece(struct bytes *commands)
 static void run_session(struct bytes input, bool is_logged_in)
 {
 	const struct submission_rules rules = {&settings, &password};
-	struct bytes commands = fuzz_take_section(&input), piece = bytes_of(commands.data, 0);
+	struct bytes commands = fuzz_take_section(&input), chunk = bytes_of(commands.data, 0);
 	struct link link = {.replies = fuzz_take_section(&input)};
 	struct smarthost_password from_file;
 	char *file = fuzz_string(input);
 	struct submission session;
-	uint8_t data[PIECE_SIZE + 1];
+	uint8_t data[CHUNK_SIZE + 1];
 
 	INVARIANT(smarthost_password_parse(file, &from_file) ==
 	          (strlen(from_file.text) >= SMARTHOST_PASSWORD_MIN));
@@ -134,8 +134,8 @@ static void run_session(struct bytes input, bool is_logged_in)
 			answer_request(&link, &session);
 		else if (session.request == SUBMIT_START_TLS)
 			submission_tls_ready(&session);
-		else if (piece.length > 0 || (piece = take_piece(&commands)).length > 0)
-			submission_feed(&session, rules, &piece, data);
+		else if (chunk.length > 0 || (chunk = take_chunk(&commands)).length > 0)
+			submission_feed(&session, rules, &chunk, data);
 		else
 			break;
 		check_output(&session, quotes_exit);

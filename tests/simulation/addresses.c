@@ -20,10 +20,11 @@ void addresses_observe(const struct world *world, const struct node *node, struc
 {
 	unsigned count = 0;
 
-	if (node->line == LINE_LOCAL)
+	if (node->address_mode == PUBLIC_ON_INTERFACE)
 		view->local4 = node->public;
 	for (const struct node *other = world->nodes; other < world->nodes + world->node_count; other++) {
-		if (other->line != LINE_BEHIND_NAT || other == node || !network_reaches(world, node, other))
+		if (other->address_mode != PUBLIC_BEHIND_NAT || other == node ||
+		        !network_reaches(world, node, other))
 			continue;
 		memcpy(view->observed_sources[count].friend, other->key, KEY_SIZE);
 		view->observed_sources[count++].address = other->public;
@@ -45,9 +46,9 @@ static bool has_witnesses(const struct world *world, const struct node *node)
 
 static bool can_find_address(const struct world *world, const struct node *node)
 {
-	if (node->line == LINE_BY_NAME)
-		return address_compare(&node->named_public, &node->public) == 0;
-	return node->line == LINE_LOCAL || has_witnesses(world, node);
+	if (node->address_mode == PUBLIC_DYNAMIC_DNS)
+		return address_compare(&node->dynamic_dns_address, &node->public) == 0;
+	return node->address_mode == PUBLIC_ON_INTERFACE || has_witnesses(world, node);
 }
 
 static void on_name_update(struct world *world, void *subject, uint64_t unused)
@@ -56,7 +57,7 @@ static void on_name_update(struct world *world, void *subject, uint64_t unused)
 
 	(void)world;
 	(void)unused;
-	node->named_public = node->public;
+	node->dynamic_dns_address = node->public;
 }
 
 /* Once meshd can discover the address, the checkers treat it as newly configured. */
@@ -64,13 +65,13 @@ static void follow_address(struct world *world, struct node *node)
 {
 	if (node->core == NULL) { /* it may start without its last card */
 		node->configured_public = (struct address){.length = 0};
-	} else if (!has_its_address(node) && can_find_address(world, node)) {
+	} else if (!is_address_current(node) && can_find_address(world, node)) {
 		trace(world, node, "can find its address %s", address_text(&node->public).text);
 		node->configured_public = node->public;
 		node->configured_ms = world->now_ms;
 		world->edited_ms = max_ms(world->edited_ms, world->now_ms);
 	}
-	if (node->line == LINE_BY_NAME && !can_find_address(world, node))
+	if (node->address_mode == PUBLIC_DYNAMIC_DNS && !can_find_address(world, node))
 		schedule_in(world, random_up_to(world, NAME_UPDATE_MAX_MS), on_name_update, node, 0);
 }
 
@@ -78,7 +79,7 @@ static void on_poll(struct world *world, void *subject, uint64_t unused)
 {
 	for (struct node *node = world->nodes; node < world->nodes + world->node_count; node++) {
 		node_poll_network(world, node);
-		if (node->line != LINE_FIXED)
+		if (node->address_mode != PUBLIC_FIXED)
 			follow_address(world, node);
 	}
 	schedule_in(world, MINUTE, on_poll, subject, unused);
@@ -98,19 +99,19 @@ static void on_lease_end(struct world *world, void *subject, uint64_t unused)
 
 void addresses_init(struct world *world)
 {
-	static const enum line lines[] = {LINE_LOCAL, LINE_BY_NAME, LINE_BEHIND_NAT};
+	static const enum address_mode modes[] = {PUBLIC_ON_INTERFACE, PUBLIC_DYNAMIC_DNS, PUBLIC_BEHIND_NAT};
 	/* Only a managed VPN tells the agent where a friend's packets come from. */
-	unsigned choices = world->vpn_links_friends_only ? COUNT_OF(lines) : COUNT_OF(lines) - 1;
+	unsigned choices = world->vpn_links_friends_only ? COUNT_OF(modes) : COUNT_OF(modes) - 1;
 
 	for (unsigned i = WORLD_PUBLISHERS; i < world->node_count; i++) {
 		struct node *node = &world->nodes[i];
 
 		if (node->is_byzantine || node->public.length == 0 || !random_chance(world, DYNAMIC_PERCENT))
 			continue;
-		node->line = lines[random_index(world, choices)];
-		if (node->line == LINE_BEHIND_NAT) /* unknown until friends report it */
+		node->address_mode = modes[random_index(world, choices)];
+		if (node->address_mode == PUBLIC_BEHIND_NAT) /* unknown until friends report it */
 			node->configured_public = (struct address){.length = 0};
-		trace(world, node, "has a dynamic address, mode %d", (int)node->line);
+		trace(world, node, "has a dynamic address, mode %d", (int)node->address_mode);
 		schedule_in(world, HOUR + random_up_to(world, LEASE_MAX_MS / 2), on_lease_end, node, 0);
 	}
 	schedule_in(world, MINUTE, on_poll, NULL, 0);

@@ -64,7 +64,7 @@ void link_dial(struct world *world, struct persona *persona, struct node *to)
 	if (adversary->link_count == LINKS_MAX)
 		return;
 	link = link_add(adversary, ++adversary->last_link_id, persona);
-	link->dialled = to;
+	link->dialed = to;
 	network_dial(
 	        world, persona->host, link->id, &(struct endpoint){.address = to->vpn, .port = MESH_PORT});
 }
@@ -196,7 +196,7 @@ void persona_publish(
 		struct internet_host *host = internet_host(world, &draft->card.public4);
 
 		if (host != NULL)
-			host->is_byzantine_choice = true;
+			host->is_in_byzantine_card = true;
 	}
 	free(persona->documents[kind].data);
 	persona->documents[kind] = document;
@@ -386,7 +386,7 @@ static void forward(struct world *world, const struct held_document *held)
 		return;
 	document_assign(&channel->forwarded, &held->document);
 	broadcast(world, held->kind, &channel->forwarded);
-	if (channel->lies_in_wait && is_bad_news(world, held)) {
+	if (channel->freezes_on_bad_news && is_bad_news(world, held)) {
 		channel->frozen_until_ms = world->now_ms + random_up_to(world, FREEZE_MAX_MS);
 		trace(world, NULL, "the adversary freezes the %s of %s",
 		        held->kind == CARD ? "card" : "beacon",
@@ -472,7 +472,7 @@ void link_send_have(struct world *world, struct link *link)
 
 static void on_authenticated(struct world *world, struct link *link)
 {
-	if (link->dialled == NULL)
+	if (link->dialed == NULL)
 		link_send(world, link, &(struct message){.type = MESSAGE_PING}); /* SPEC 5.5 */
 	link_send_have(world, link);
 	link_send_document(world, link, BEACON, document_bytes(&link->persona->documents[BEACON]));
@@ -493,7 +493,7 @@ void byzantine_on_opened(struct world *world, struct node *node, uint32_t sessio
 		link = link_add(adversary, session, adversary->personas[node->index - first_byzantine]);
 	link->is_connected = true;
 	random_bytes(world, ephemeral, sizeof ephemeral);
-	session_init(&link->session, link->dialled != NULL, &link->persona->identity, ephemeral);
+	session_init(&link->session, link->dialed != NULL, &link->persona->identity, ephemeral);
 	link_flush(world, link);
 }
 

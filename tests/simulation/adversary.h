@@ -55,7 +55,7 @@ struct persona {
 struct link {
 	uint32_t id;
 	struct persona *persona;
-	struct node *dialled; /* NULL: incoming */
+	struct node *dialed; /* NULL: incoming */
 	bool is_connected;
 	struct session session; /* if `is_connected` */
 };
@@ -66,10 +66,10 @@ struct channel {
 	struct document forwarded; /* newest forwarded */
 	int64_t delay_ms;          /* forwarding delay */
 	int64_t frozen_until_ms;   /* nothing newer is passed on before then */
-	bool lies_in_wait;         /* see is_bad_news() */
+	bool freezes_on_bad_news;  /* see is_bad_news() */
 };
 
-enum mta_policy { MTA_SWALLOWS, MTA_REJECTS, MTA_DEFERS, MTA_POLICIES };
+enum mta_policy { MTA_DISCARDS, MTA_REJECTS, MTA_DEFERS, MTA_POLICIES };
 
 struct adversary {
 	struct generator generator;

@@ -32,9 +32,9 @@ static enum excuse excuse_owner(
 	/*
 	 * A member cannot distinguish losing its own address from a firewall. no-false-ok covers its status.
 	 */
-	if (host->owner == member && !has_its_address(member))
+	if (host->owner == member && !is_address_current(member))
 		return EXCUSE_HOME_NO_PORT_25;
-	return member->has_port25_shut ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
+	return member->is_port25_blocked ? EXCUSE_HOME_NO_PORT_25 : EXCUSE_NONE;
 }
 
 /* Checks a domain whose mail has been directed to `host` for ALERT_MS. */
@@ -42,10 +42,10 @@ static void check_owner_is_alerted(
         struct world *world, const struct domain *domain, const struct internet_host *host)
 {
 	const struct node *member = domain->home;
-	bool was_told = member->is_alerted[domain->index] ||
-	                member->alerted_ms[domain->index] > world->now_ms - ALERT_MS;
+	bool was_alerted = member->is_alerted[domain->index] ||
+	                   member->alerted_ms[domain->index] > world->now_ms - ALERT_MS;
 
-	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain, host)) || was_told)
+	if (!rule_applies(world, RULE_OWNER_ALERTED, excuse_owner(world, domain, host)) || was_alerted)
 		return;
 	violation(world, RULE_OWNER_ALERTED,
 	        "%s was not alerted that mail for %s goes to the former address of %s", member->name,
@@ -55,7 +55,7 @@ static void check_owner_is_alerted(
 static void check_domain(struct world *world, struct bouncing *bouncing, const struct domain *domain)
 {
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
-		const struct internet_host *host = dns_find_taken_address(world, i, domain->home);
+		const struct internet_host *host = dns_find_reassigned_address(world, i, domain->home);
 		int64_t *since_ms = &bouncing->since_ms[i][domain->index];
 
 		if (host == NULL)

@@ -33,7 +33,7 @@ static struct persona *random_persona(struct world *world)
 	return adversary->personas[random_index(world, adversary->persona_count)];
 }
 
-static struct domain *random_own_domain(struct world *world)
+static struct domain *random_byzantine_domain(struct world *world)
 {
 	return &world->domains[world->domain_count - 1 - random_index(world, BYZANTINE_MEMBERS)];
 }
@@ -51,7 +51,7 @@ static struct link *random_link(struct world *world)
 bool byzantine_is_relay_for(const struct world *world, const struct domain *domain)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
-		for (unsigned k = 0; k < world->node_count && domain->was_named[i]; k++) {
+		for (unsigned k = 0; k < world->node_count && domain->was_mx_target[i]; k++) {
 			if (world->nodes[i].friends[k] && world->nodes[k].is_byzantine)
 				return true;
 		}
@@ -68,12 +68,13 @@ enum smtp_reply byzantine_receive(struct world *world, struct node *node, struct
 		        "message %u to %s reached %s, which is not its relay", mail->number,
 		        mail->domain->name, node->name);
 	if (policy == MTA_DEFERS) {
-		mail->met_byzantine_relay = true;
+		mail->was_maliciously_deferred = true;
 		mail_record(world, mail, node, "4xx from a Byzantine relay");
 		return SMTP_DEFERRED;
 	}
-	mail_finish(world, mail, node, policy == MTA_SWALLOWS ? OUTCOME_SWALLOWED : OUTCOME_BYZANTINE_BOUNCE);
-	return policy == MTA_SWALLOWS ? SMTP_ACCEPTED : SMTP_REJECTED;
+	mail_finish(world, mail, node,
+	        policy == MTA_DISCARDS ? OUTCOME_BYZANTINE_DISCARD : OUTCOME_BYZANTINE_BOUNCE);
+	return policy == MTA_DISCARDS ? SMTP_ACCEPTED : SMTP_REJECTED;
 }
 
 bool byzantine_defers(const struct world *world, const struct node *node)
@@ -83,7 +84,7 @@ bool byzantine_defers(const struct world *world, const struct node *node)
 
 enum canary_outcome byzantine_canary_reply(const struct world *world, const struct node *node)
 {
-	static const enum canary_outcome replies[MTA_POLICIES] = {[MTA_SWALLOWS] = CANARY_ACCEPTED,
+	static const enum canary_outcome replies[MTA_POLICIES] = {[MTA_DISCARDS] = CANARY_ACCEPTED,
 	        [MTA_REJECTS] = CANARY_REFUSED,
 	        [MTA_DEFERS] = CANARY_DEFERRED};
 	const struct machine *machine = &world->adversary->machines[node->index];
@@ -219,7 +220,7 @@ static void step_replay(struct world *world)
 /* Picks a new forwarding policy for a random subset of the channels. */
 static void step_change_forwarding(struct world *world)
 {
-	enum { AT_ONCE, DELAYED, WITHHELD, UNTIL_BAD_NEWS, TREATMENTS };
+	enum { IMMEDIATE, DELAYED, WITHHELD, UNTIL_BAD_NEWS, TREATMENTS };
 	static const char *const texts[TREATMENTS] = {"forwards", "delays", "withholds", "waits to freeze"};
 
 	for (unsigned kind = 0; kind < DOCUMENT_KINDS; kind++) {
@@ -232,11 +233,11 @@ static void step_change_forwarding(struct world *world)
 
 			if (!random_chance(world, percent))
 				continue;
-			channel->lies_in_wait = treatment == UNTIL_BAD_NEWS;
+			channel->freezes_on_bad_news = treatment == UNTIL_BAD_NEWS;
 			channel->delay_ms = treatment == DELAYED ? random_up_to(world, DELAY_MAX_MS) : 0;
 			if (treatment == WITHHELD)
 				channel->frozen_until_ms = world->now_ms + random_up_to(world, FREEZE_MAX_MS);
-			else if (treatment == AT_ONCE)
+			else if (treatment == IMMEDIATE)
 				channel->frozen_until_ms = 0;
 		}
 	}
@@ -270,7 +271,7 @@ static void step_change_mta(struct world *world)
 
 static void step_change_mx(struct world *world)
 {
-	struct domain *domain = random_own_domain(world);
+	struct domain *domain = random_byzantine_domain(world);
 	const uint8_t *key =
 	        random_chance(world, 20) ? random_honest_node(world)->key : random_persona(world)->key;
 
@@ -282,7 +283,7 @@ static void step_change_mx(struct world *world)
 /* Offers every honest MTA bulk mail for a Byzantine domain. Accepted mail stays queued. */
 static void step_send_bulk_mail(struct world *world)
 {
-	const struct domain *domain = random_own_domain(world);
+	const struct domain *domain = random_byzantine_domain(world);
 	uint64_t count = random_magnitude(world, BULK_MESSAGES_MAX);
 	uint64_t kib = random_magnitude(world, BULK_KIB_MAX);
 
@@ -296,7 +297,7 @@ static void step_send_bulk_mail(struct world *world)
 
 static void step_collect_bulk_mail(struct world *world)
 {
-	const struct domain *domain = random_own_domain(world);
+	const struct domain *domain = random_byzantine_domain(world);
 
 	random_honest_node(world)->mta.backlog[domain->index] = (struct backlog){.count = 0};
 }
@@ -393,7 +394,7 @@ void byzantine_init(struct world *world)
 	static const char *const names[BYZANTINE_MEMBERS] = {"mallory", "trudy"};
 	struct adversary *adversary = allocate(1, sizeof *adversary);
 	unsigned honest_count = world->node_count;
-	bool lies_in_wait = random_chance(world, 50);
+	bool freezes_on_bad_news = random_chance(world, 50);
 
 	world->adversary = adversary;
 	adversary->generator.world = world;
@@ -413,9 +414,9 @@ void byzantine_init(struct world *world)
 		persona_publish_plausible(world, adversary->personas[i], BEACON);
 	}
 	for (unsigned i = 0; i < honest_count; i++)
-		adversary->channels[i][BEACON].lies_in_wait = lies_in_wait;
+		adversary->channels[i][BEACON].freezes_on_bad_news = freezes_on_bad_news;
 	schedule_in(world, KEEPALIVE_MS, on_keepalive, adversary, 0);
 	schedule_in(world, BEACON_MS, on_refresh, adversary, 0);
 	schedule_in(world, 30 * MINUTE, on_step, adversary, 0);
-	random_switch(world, STREAM_STORY);
+	random_switch(world, STREAM_SCENARIO);
 }

@@ -16,7 +16,7 @@ static void start_child(struct campaign *campaign, const struct simulation_optio
 	pid = pipe(fds) == 0 ? fork() : -1;
 	if (pid < 0) {
 		perror("simulator: cannot start a process");
-		exit(EXIT_TROUBLE);
+		exit(EXIT_ERROR);
 	}
 	if (pid == 0) {
 		struct tally tally = {.messages = 0};
@@ -24,7 +24,7 @@ static void start_child(struct campaign *campaign, const struct simulation_optio
 
 		/* The parent reads only after we exit, so the tally must fit in the pipe buffer. */
 		if (write(fds[1], &tally, sizeof tally) != sizeof tally)
-			exit(EXIT_TROUBLE);
+			exit(EXIT_ERROR);
 		exit(passed ? EXIT_SUCCESS : EXIT_FAILURE);
 	}
 	close(fds[1]);
@@ -65,7 +65,7 @@ static void reap_child(struct campaign *campaign)
 
 	if (pid < 0) {
 		perror("simulator: wait");
-		exit(EXIT_TROUBLE);
+		exit(EXIT_ERROR);
 	}
 	while (child->pid != pid)
 		child++;

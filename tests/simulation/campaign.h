@@ -9,7 +9,7 @@
 #include "tests/simulation/simulation.h"
 
 enum {
-	EXIT_TROUBLE = 2, /* usage or system error */
+	EXIT_ERROR = 2, /* usage or system error */
 	CAMPAIGN_JOBS_MAX = 64,
 };
 

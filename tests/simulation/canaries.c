@@ -9,7 +9,7 @@
 #include "tests/simulation/node.h"
 
 /* Returns true if the node's ingress accepts canaries for `domain`. */
-static bool takes_domain(struct world *world, const struct node *node, const char *domain)
+static bool accepts_canary_domain(struct world *world, const struct node *node, const char *domain)
 {
 	const struct domain *known = world_find_domain(world, domain);
 
@@ -36,7 +36,7 @@ static enum canary_outcome offer_to_byzantine(
 	enum canary_outcome outcome = byzantine_canary_reply(world, relay);
 
 	for (unsigned i = 0; i < world->node_count && outcome == CANARY_NONE; i++) {
-		if (takes_domain(world, &world->nodes[i], canary->domain))
+		if (accepts_canary_domain(world, &world->nodes[i], canary->domain))
 			canary_deliver(world, relay, &world->nodes[i], canary->token);
 	}
 	return outcome == CANARY_NONE ? CANARY_ACCEPTED : outcome;
@@ -52,17 +52,18 @@ enum canary_outcome canary_send(
 		return CANARY_UNREACHABLE;
 	if (relay->is_byzantine)
 		return offer_to_byzantine(world, relay, canary);
-	if (node_has_fault(world, relay, FAULT_RELAY_REFUSES))
+	if (node_has_fault(world, relay, FAULT_RELAY_REJECTS))
 		return CANARY_REFUSED;
 	home = mta_next_hop(world, relay, canary->domain);
 	if (home == NULL || !mta_passes_live_mail(world, relay, home))
 		return CANARY_DEFERRED;
-	if (!node_has_fault(world, relay, FAULT_RELAY_SWALLOWS) && takes_domain(world, home, canary->domain))
+	if (!node_has_fault(world, relay, FAULT_RELAY_DISCARDS) &&
+	        accepts_canary_domain(world, home, canary->domain))
 		canary_deliver(world, relay, home, canary->token);
 	return CANARY_ACCEPTED;
 }
 
-void canaries_shut_ports(struct world *world)
+void canaries_block_port25(struct world *world)
 {
 	static const unsigned percents[] = {0, 0, 0, 0, 30, 60, 100};
 	unsigned percent = percents[random_index(world, COUNT_OF(percents))];
@@ -71,9 +72,9 @@ void canaries_shut_ports(struct world *world)
 		struct node *node = &world->nodes[i];
 
 		/* Setup does not let a member without outgoing port 25 publish. */
-		node->has_port25_shut =
+		node->is_port25_blocked =
 		        !node->is_byzantine && !node->publishes && random_chance(world, percent);
-		if (node->has_port25_shut)
+		if (node->is_port25_blocked)
 			trace(world, node, "cannot connect to port 25");
 	}
 }

@@ -13,4 +13,4 @@ enum canary_outcome canary_send(
         struct world *world, struct node *sender, struct node *relay, const struct canary_request *canary);
 
 /* Permanently blocks outbound port 25 for a random subset of the honest members, never a publisher. */
-void canaries_shut_ports(struct world *world);
+void canaries_block_port25(struct world *world);

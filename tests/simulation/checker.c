@@ -15,8 +15,8 @@ enum {
 	WITHDRAW_MS = 4 * MINUTE, /* to withdraw it via the publisher's probes (SPEC 11.3) */
 	FLAP_CHECK_MS = 4 * SECOND,
 	CANARY_WITHDRAW_MS = 10 * MINUTE, /* to withdraw a relay that loses mail (SPEC 11.5) */
-	MEMORY_MS = DAY,                  /* an offline relay stays selected (SPEC 9.8) */
-	USELESS_CHECKS_MAX = 1,           /* consecutive checks at which a useless address may be published */
+	SELECTION_GRACE_MS = DAY,         /* an offline relay stays selected (SPEC 9.8) */
+	UNUSABLE_CHECKS_MAX = 1,          /* consecutive checks at which a useless address may be published */
 };
 
 struct checker {
@@ -27,37 +27,37 @@ struct checker {
 	} exposure[WORLD_DOMAINS_MAX];
 
 	/* Number of consecutive checks at which each address was published but unusable. */
-	uint8_t useless[WORLD_PUBLISHERS][POOLS_MAX][WORLD_DOMAINS_MAX][INTERNET_SIZE];
+	uint8_t unusable[WORLD_PUBLISHERS][POOLS_MAX][WORLD_DOMAINS_MAX][INTERNET_SIZE];
 
 	/* When each publisher was last sure to have the cards that make a node a relay of a member. */
 	int64_t known_ms[WORLD_PUBLISHERS][WORLD_NODES_MAX][WORLD_NODES_MAX];
 };
 
 /* A home's MX host as it appears in one publisher's zone. */
-struct name_view {
+struct mx_host_view {
 	const struct node *publisher;
 	unsigned pool;
 	const struct domain *domain;
 	struct domain_name host;
 	struct address_set addresses;
-	bool heard[WORLD_NODES_MAX]; /* gossip from that node reaches the publisher */
+	bool reachable[WORLD_NODES_MAX]; /* gossip from that node reaches the publisher */
 };
 
-static struct name_view view_name(
+static struct mx_host_view view_mx_host(
         struct world *world, const struct node *publisher, unsigned pool, const struct domain *domain)
 {
-	struct name_view view = {.publisher = publisher, .pool = pool, .domain = domain};
+	struct mx_host_view view = {.publisher = publisher, .pool = pool, .domain = domain};
 
 	view.host = member_host(world, pool, domain->home->key);
 	served_zone_lookup(&publisher->zones[pool], view.host.text, &view.addresses);
-	find_heard(world, publisher, view.heard);
+	find_gossip_reachable(world, publisher, view.reachable);
 	return view;
 }
 
 /* --- Excuses --- */
 
 /* Returns `first` if it is an excuse, else `second`. */
-static enum excuse either(enum excuse first, enum excuse second)
+static enum excuse first_excuse(enum excuse first, enum excuse second)
 {
 	return first != EXCUSE_NONE ? first : second;
 }
@@ -83,22 +83,22 @@ static enum excuse excuse_publisher(const struct world *world, const struct node
 		return EXCUSE_PUBLISHER_BLOCKS;
 	if (!can_probe_since(publisher, since_ms))
 		return EXCUSE_PUBLISHER_CANNOT_PROBE;
-	return has_its_address(publisher) ? EXCUSE_NONE : EXCUSE_PUBLISHER_FAULT;
+	return is_address_current(publisher) ? EXCUSE_NONE : EXCUSE_PUBLISHER_FAULT;
 }
 
 /* Excuses a publisher that may lack the latest documents of `node`. */
-static enum excuse excuse_unheard(
-        const struct world *world, const struct name_view *view, const struct node *node)
+static enum excuse excuse_no_gossip(
+        const struct world *world, const struct mx_host_view *view, const struct node *node)
 {
-	return view->heard[node->index] && forwards_gossip(world, view->publisher) ? EXCUSE_NONE
-	                                                                           : EXCUSE_NO_GOSSIP;
+	return view->reachable[node->index] && forwards_gossip(world, view->publisher) ? EXCUSE_NONE
+	                                                                               : EXCUSE_NO_GOSSIP;
 }
 
 /* Excuses `relay` unless it is both configured and able to carry the domain's mail. */
 static enum excuse excuse_new_relay(
         const struct world *world, const struct node *relay, const struct domain *domain)
 {
-	if (!is_established(world, domain) || !names_only_its_home(world, domain))
+	if (!is_established(world, domain) || !mx_points_only_to_home(world, domain))
 		return EXCUSE_DOMAIN_UNSETTLED;
 	if (!are_connected(world, relay, domain->home))
 		return EXCUSE_RELAY_CUT_OFF;
@@ -122,11 +122,11 @@ static enum excuse excuse_relay(
 	return excuse_new_relay(world, relay, domain);
 }
 
-static enum excuse excuse_silence(
+static enum excuse excuse_vpn_stall(
         const struct world *world, const struct node *relay, const struct node *member)
 {
-	return max_ms(relay->silent_until_ms, member->silent_until_ms) > world->now_ms ? EXCUSE_RELAY_SILENT
-	                                                                               : EXCUSE_NONE;
+	return max_ms(relay->stalled_until_ms, member->stalled_until_ms) > world->now_ms ? EXCUSE_VPN_STALLED
+	                                                                                 : EXCUSE_NONE;
 }
 
 typedef enum excuse relay_excuse_fn(
@@ -147,11 +147,12 @@ static enum excuse excuse_any_domain(const struct world *world, const struct nod
 }
 
 /* Excuses an unlisted `relay` if the member has reason to withdraw it or the publisher may lack a card. */
-static enum excuse excuse_absence(
-        const struct world *world, const struct name_view *view, const struct node *relay)
+static enum excuse excuse_unlisted(
+        const struct world *world, const struct mx_host_view *view, const struct node *relay)
 {
-	return either(excuse_any_domain(world, relay, view->domain, excuse_relay),
-	        either(excuse_unheard(world, view, view->domain->home), excuse_unheard(world, view, relay)));
+	return first_excuse(excuse_any_domain(world, relay, view->domain, excuse_relay),
+	        first_excuse(excuse_no_gossip(world, view, view->domain->home),
+	                excuse_no_gossip(world, view, relay)));
 }
 
 /* --- Third parties cannot intercept or block a member's mail --- */
@@ -164,9 +165,9 @@ static bool is_honest_relay_of(const struct node *relay, const struct node *memb
 }
 
 /* Returns true if `relay` left or removed the member, but the member may still count it as a relay. */
-static bool may_pass_for_relay_of(const struct node *relay, const struct node *member)
+static bool is_former_relay_of(const struct node *relay, const struct node *member)
 {
-	return (relay->has_left || (relay->relays && relay->parted_ms[member->index] > 0)) &&
+	return (relay->has_left || (relay->relays && relay->unfriended_ms[member->index] > 0)) &&
 	       member->friends[relay->index] && !member->denies[relay->index];
 }
 
@@ -177,7 +178,7 @@ static unsigned count_relays(const struct world *world, const struct node *membe
 
 	for (unsigned i = 0; i < world->node_count; i++)
 		count += is_honest_relay_of(&world->nodes[i], member) ||
-		         may_pass_for_relay_of(&world->nodes[i], member);
+		         is_former_relay_of(&world->nodes[i], member);
 	return count;
 }
 
@@ -189,8 +190,8 @@ static void check_relays_accept(struct world *world, const struct domain *domain
 
 		if (!is_honest_relay_of(relay, domain->home))
 			continue;
-		excuse = either(
-		        excuse_relay(world, relay, domain), excuse_silence(world, relay, domain->home));
+		excuse = first_excuse(
+		        excuse_relay(world, relay, domain), excuse_vpn_stall(world, relay, domain->home));
 		if (rule_applies(world, RULE_RELAY_ACCEPTS, excuse) && mta_defers(world, relay, domain->name))
 			violation(world, RULE_RELAY_ACCEPTS,
 			        "%s defers mail for %s, whose home has %u Byzantine friends", relay->name,
@@ -199,7 +200,7 @@ static void check_relays_accept(struct world *world, const struct domain *domain
 }
 
 static void check_relays_published(
-        struct world *world, const struct name_view *view, const struct node *unused)
+        struct world *world, const struct mx_host_view *view, const struct node *unused)
 {
 	const struct node *member = view->domain->home;
 
@@ -210,7 +211,8 @@ static void check_relays_published(
 
 		if (!is_honest_relay_of(relay, member))
 			continue;
-		excuse = either(excuse_publisher(world, view->publisher), excuse_absence(world, view, relay));
+		excuse = first_excuse(
+		        excuse_publisher(world, view->publisher), excuse_unlisted(world, view, relay));
 		if (rule_applies(world, RULE_RELAY_PUBLISHED, excuse) &&
 		        !address_set_contains(&view->addresses, &relay->public))
 			violation(world, RULE_RELAY_PUBLISHED,
@@ -225,23 +227,23 @@ static void check_relays_published(
  * Returns true if the publisher has cards, possibly stale, showing that `relay` serves the member. That
  * requires an honest gossip path, either now or at some point since the last configuration change.
  */
-static bool knows_relay(struct world *world, const struct name_view *view, const struct node *relay)
+static bool knows_relay(struct world *world, const struct mx_host_view *view, const struct node *relay)
 {
 	int64_t *known_ms =
 	        &world->checker->known_ms[view->publisher->index][view->domain->home->index][relay->index];
 
-	if (excuse_absence(world, view, relay) == EXCUSE_NONE) {
+	if (excuse_unlisted(world, view, relay) == EXCUSE_NONE) {
 		*known_ms = world->now_ms;
 		return true;
 	}
-	return *known_ms > max_ms(world->edited_ms + RECOVERY_MS, world->now_ms - MEMORY_MS);
+	return *known_ms > max_ms(world->edited_ms + RECOVERY_MS, world->now_ms - SELECTION_GRACE_MS);
 }
 
 /*
  * Checks the main guarantee: if most relays work, at least one working relay is in DNS. This must hold even
  * while the member is offline or gossip to the publisher is delayed or withheld.
  */
-static void check_no_minority_has_all(struct world *world, const struct name_view *view)
+static void check_no_minority_takeover(struct world *world, const struct mx_host_view *view)
 {
 	const struct node *member = view->domain->home;
 	unsigned relays = count_relays(world, member), working = 0, known = 0, listed = 0;
@@ -249,14 +251,15 @@ static void check_no_minority_has_all(struct world *world, const struct name_vie
 
 	for (struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
 		if (!is_honest_relay_of(relay, member) || !is_healthy(world, relay) ||
-		        !has_its_address(relay) || mta_defers(world, relay, view->domain->name))
+		        !is_address_current(relay) || mta_defers(world, relay, view->domain->name))
 			continue;
 		working++;
 		known += knows_relay(world, view, relay);
 		listed += address_set_contains(&view->addresses, &relay->public);
 	}
 	if (2 * known <= relays)
-		excuse = either(excuse, 2 * working > relays ? EXCUSE_NO_GOSSIP : EXCUSE_TOO_FEW_WORK);
+		excuse =
+		        first_excuse(excuse, 2 * working > relays ? EXCUSE_NO_GOSSIP : EXCUSE_TOO_FEW_RELAYS);
 	if (rule_applies(world, RULE_NO_MINORITY_TAKEOVER, excuse) && listed == 0)
 		violation(world, RULE_NO_MINORITY_TAKEOVER,
 		        "%u of the %u relays of %s work, but none is listed at %s; %u addresses "
@@ -266,14 +269,14 @@ static void check_no_minority_has_all(struct world *world, const struct name_vie
 		        count_byzantine_addresses(world, &view->addresses));
 }
 
-static void check_byzantine_addresses(struct world *world, const struct name_view *view)
+static void check_byzantine_addresses(struct world *world, const struct mx_host_view *view)
 {
 	const struct node *member = view->domain->home;
 	unsigned addresses = count_byzantine_addresses(world, &view->addresses);
 	unsigned friends = count_byzantine_friends(world, member);
 
 	/* A friend that the member has blocked no longer counts once the publisher can know that. */
-	if (view->heard[member->index] && forwards_gossip(world, member)) {
+	if (view->reachable[member->index] && forwards_gossip(world, member)) {
 		for (unsigned i = 0; i < world->node_count; i++)
 			friends -= member->friends[i] && member->blocks[i] && world->nodes[i].is_byzantine;
 	}
@@ -288,19 +291,20 @@ static void check_byzantine_addresses(struct world *world, const struct name_vie
 /* --- Failed relays are withdrawn from DNS --- */
 
 /* Excuses the publisher unless it knows that half of the member's relays would remain (SPEC 10.4). */
-static enum excuse excuse_withdrawal(const struct world *world, const struct name_view *view)
+static enum excuse excuse_withdrawal(const struct world *world, const struct mx_host_view *view)
 {
 	const struct node *member = view->domain->home;
 	enum excuse excuse =
-	        either(excuse_publisher(world, view->publisher), excuse_unheard(world, view, member));
+	        first_excuse(excuse_publisher(world, view->publisher), excuse_no_gossip(world, view, member));
 	unsigned working = 0;
 
 	if (excuse != EXCUSE_NONE)
 		return excuse;
 	for (const struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++)
 		working += is_honest_relay_of(relay, member) &&
-		           excuse_absence(world, view, relay) == EXCUSE_NONE;
-	return working > 0 && 2 * working >= count_relays(world, member) ? EXCUSE_NONE : EXCUSE_TOO_FEW_WORK;
+		           excuse_unlisted(world, view, relay) == EXCUSE_NONE;
+	return working > 0 && 2 * working >= count_relays(world, member) ? EXCUSE_NONE
+	                                                                 : EXCUSE_TOO_FEW_RELAYS;
 }
 
 /* Returns true if `node` could be listed for the domain: it is a relay and has a route or is the home. */
@@ -311,17 +315,17 @@ static bool could_be_published(const struct node *node, const struct domain *dom
 }
 
 /* Returns true if any of the domain's relays or published addresses is currently unusable. */
-static bool has_useless_address(struct world *world, const struct name_view *view)
+static bool has_unusable_address(struct world *world, const struct mx_host_view *view)
 {
 	bool has_one = false;
 
 	for (unsigned i = 0; i < view->addresses.count; i++)
-		has_one |= is_useless(world, &view->addresses.list[i], view->domain);
+		has_one |= is_unusable(world, &view->addresses.list[i], view->domain);
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 
 		has_one |= could_be_published(node, view->domain) &&
-		           is_useless(world, &node->configured_public, view->domain);
+		           is_unusable(world, &node->configured_public, view->domain);
 	}
 	return has_one;
 }
@@ -338,13 +342,13 @@ static bool has_just_failed(struct world *world, const struct address *address)
 	return false;
 }
 
-static void check_useless_addresses(struct world *world, const struct name_view *view)
+static void check_unusable_addresses(struct world *world, const struct mx_host_view *view)
 {
 	const struct node *publisher = view->publisher;
-	uint8_t *before = world->checker->useless[publisher->index][view->pool][view->domain->index];
+	uint8_t *before = world->checker->unusable[publisher->index][view->pool][view->domain->index];
 	uint8_t now[INTERNET_SIZE] = {0};
-	bool applies = has_useless_address(world, view) &&
-	               rule_applies(world, RULE_USELESS_LEAVES, excuse_withdrawal(world, view));
+	bool applies = has_unusable_address(world, view) &&
+	               rule_applies(world, RULE_UNUSABLE_WITHDRAWN, excuse_withdrawal(world, view));
 
 	for (unsigned i = 0; i < view->addresses.count && applies; i++) {
 		const struct address *address = &view->addresses.list[i];
@@ -353,39 +357,39 @@ static void check_useless_addresses(struct world *world, const struct name_view 
 		bool is_own_blocked = address_compare(address, &publisher->public) == 0 &&
 		                      node_has_fault(world, publisher, FAULT_SMTP_IN_BLOCKED);
 
-		if (!is_useless(world, address, view->domain) || has_just_failed(world, address) ||
+		if (!is_unusable(world, address, view->domain) || has_just_failed(world, address) ||
 		        is_own_blocked)
 			continue;
 		now[slot] = (uint8_t)(before[slot] + 1);
-		if (now[slot] > USELESS_CHECKS_MAX)
-			violation(world, RULE_USELESS_LEAVES,
-			        "%s stays listed for %s at %s, but cannot relay",
-			        address_text(address).text, view->domain->home->name, publisher->name);
+		if (now[slot] > UNUSABLE_CHECKS_MAX)
+			violation(world, RULE_UNUSABLE_WITHDRAWN,
+			        "%s stays listed for %s at %s, but cannot relay", address_text(address).text,
+			        view->domain->home->name, publisher->name);
 	}
 	memcpy(before, now, sizeof now);
 }
 
-static void check_name(struct world *world, const struct name_view *view, const struct node *unused)
+static void check_mx_host(struct world *world, const struct mx_host_view *view, const struct node *unused)
 {
 	if (rule_fails(world, RULE_NAME_HAS_ADDRESS, view->addresses.count > 0))
 		violation(world, RULE_NAME_HAS_ADDRESS, "%s has no address at %s", view->host.text,
 		        view->publisher->name);
 	if (world->adversary != NULL)
 		check_byzantine_addresses(world, view);
-	check_no_minority_has_all(world, view);
+	check_no_minority_takeover(world, view);
 	check_relays_published(world, view, unused);
-	check_useless_addresses(world, view);
+	check_unusable_addresses(world, view);
 }
 
-static void check_failover(struct world *world, const struct name_view *view, const struct node *dead)
+static void check_failover(struct world *world, const struct mx_host_view *view, const struct node *dead)
 {
 	bool is_published = address_set_contains(&view->addresses, &dead->public);
-	bool was_silence = world->silent_until_ms > world->now_ms - FAILOVER_MS; /* it may delay the card */
+	bool was_stalled = world->stalled_until_ms > world->now_ms - FAILOVER_MS; /* it may delay the card */
 
 	if (!is_published && !could_be_published(dead, view->domain))
 		return;
 	if (rule_applies(world, RULE_FAILOVER,
-	            was_silence ? EXCUSE_RELAY_SILENT : excuse_withdrawal(world, view)) &&
+	            was_stalled ? EXCUSE_VPN_STALLED : excuse_withdrawal(world, view)) &&
 	        is_published)
 		violation(world, RULE_FAILOVER,
 		        "%s is still listed for %s at %s, a minute after it lost power", dead->name,
@@ -393,7 +397,7 @@ static void check_failover(struct world *world, const struct name_view *view, co
 }
 
 /* A publisher must withdraw a dead relay even if the member is offline, provided that half still work. */
-static void check_dead_relay(struct world *world, const struct name_view *view, const struct node *dead)
+static void check_dead_relay(struct world *world, const struct mx_host_view *view, const struct node *dead)
 {
 	unsigned reached = 0;
 	enum excuse excuse = excuse_publisher(world, view->publisher);
@@ -405,48 +409,51 @@ static void check_dead_relay(struct world *world, const struct name_view *view, 
 		           address_set_contains(&view->addresses, &relay->public) &&
 		           knows_relay(world, view, relay);
 	if (2 * reached < count_relays(world, view->domain->home))
-		excuse = either(excuse, EXCUSE_TOO_FEW_WORK);
-	if (rule_applies(world, RULE_DEAD_LEAVES, excuse) &&
+		excuse = first_excuse(excuse, EXCUSE_TOO_FEW_RELAYS);
+	if (rule_applies(world, RULE_DEAD_WITHDRAWN, excuse) &&
 	        address_set_contains(&view->addresses, &dead->public))
-		violation(world, RULE_DEAD_LEAVES,
+		violation(world, RULE_DEAD_WITHDRAWN,
 		        "%s is still listed for %s at %s, %d minutes after it lost power", dead->name,
 		        view->domain->home->name, view->publisher->name, WITHDRAW_MS / MINUTE);
 }
 
 /* A relay that rejects or discards mail must be withdrawn, even the member's own or one of only two. */
-static void check_broken_relay(struct world *world, const struct name_view *view, const struct node *broken)
+static void check_broken_relay(
+        struct world *world, const struct mx_host_view *view, const struct node *broken)
 {
 	if (broken->public.length == 0 || !mta_is_reachable(world, broken) ||
 	        !mta_loses_mail(world, broken, view->domain))
 		return;
-	if (rule_applies(world, RULE_BROKEN_LEAVES, excuse_withdrawal(world, view)) &&
+	if (rule_applies(world, RULE_BROKEN_WITHDRAWN, excuse_withdrawal(world, view)) &&
 	        address_set_contains(&view->addresses, &broken->public))
-		violation(world, RULE_BROKEN_LEAVES,
-		        "%s is still listed for %s at %s, after %d minutes of losing mail",
-		        broken->name, view->domain->home->name, view->publisher->name,
-		        CANARY_WITHDRAW_MS / MINUTE);
+		violation(world, RULE_BROKEN_WITHDRAWN,
+		        "%s is still listed for %s at %s, after %d minutes of losing mail", broken->name,
+		        view->domain->home->name, view->publisher->name, CANARY_WITHDRAW_MS / MINUTE);
 }
 
-static void check_leaver(struct world *world, const struct name_view *view, const struct node *leaver)
+static void check_departed_relay(
+        struct world *world, const struct mx_host_view *view, const struct node *leaver)
 {
 	enum excuse excuse =
-	        either(excuse_publisher(world, view->publisher), excuse_unheard(world, view, leaver));
+	        first_excuse(excuse_publisher(world, view->publisher), excuse_no_gossip(world, view, leaver));
 
-	if (rule_applies(world, RULE_LEAVER_LEAVES, excuse) &&
+	if (rule_applies(world, RULE_DEPARTED_WITHDRAWN, excuse) &&
 	        address_set_contains(&view->addresses, &leaver->public))
-		violation(world, RULE_LEAVER_LEAVES, "%s released port 25 but is still listed for %s at %s",
-		        leaver->name, view->domain->home->name, view->publisher->name);
+		violation(world, RULE_DEPARTED_WITHDRAWN,
+		        "%s released port 25 but is still listed for %s at %s", leaver->name,
+		        view->domain->home->name, view->publisher->name);
 }
 
 static bool uses_the_mesh(const struct world *world, const struct domain *domain)
 {
-	return !domain->home->is_byzantine && domain_names_node(world, domain, domain->home);
+	return !domain->home->is_byzantine && domain_points_to_node(world, domain, domain->home);
 }
 
-typedef void name_check_fn(struct world *world, const struct name_view *view, const struct node *subject);
+typedef void mx_host_check_fn(
+        struct world *world, const struct mx_host_view *view, const struct node *subject);
 
 /* Runs `check` on every honest home's MX host in every zone. */
-static void check_all_names(struct world *world, name_check_fn *check, const struct node *subject)
+static void check_all_mx_hosts(struct world *world, mx_host_check_fn *check, const struct node *subject)
 {
 	for (unsigned i = 0; i < WORLD_PUBLISHERS * world->pool_count; i++) {
 		struct node *publisher = &world->nodes[i / world->pool_count];
@@ -457,11 +464,11 @@ static void check_all_names(struct world *world, name_check_fn *check, const str
 		if (publisher->zones[pool].serial == 0)
 			continue;
 		for (unsigned k = 0; k < world->domain_count; k++) {
-			struct name_view view;
+			struct mx_host_view view;
 
 			if (!uses_the_mesh(world, &world->domains[k]))
 				continue;
-			view = view_name(world, publisher, pool, &world->domains[k]);
+			view = view_mx_host(world, publisher, pool, &world->domains[k]);
 			check(world, &view, subject);
 		}
 	}
@@ -473,7 +480,7 @@ static void on_withdrawal_due(struct world *world, void *subject, uint64_t delay
 
 	if (node_has_fault(world, node, FAULT_POWER_OFF) &&
 	        node->fault_since_ms[FAULT_POWER_OFF] <= world->now_ms - (int64_t)delay_ms)
-		check_all_names(world, delay_ms == FAILOVER_MS ? check_failover : check_dead_relay, node);
+		check_all_mx_hosts(world, delay_ms == FAILOVER_MS ? check_failover : check_dead_relay, node);
 }
 
 void checker_on_power_off(struct world *world, struct node *node)
@@ -484,21 +491,21 @@ void checker_on_power_off(struct world *world, struct node *node)
 
 void checker_on_undo(struct world *world, const struct node *node)
 {
-	check_all_names(world, check_leaver, node);
+	check_all_mx_hosts(world, check_departed_relay, node);
 }
 
 static void on_flap_check(struct world *world, void *subject, uint64_t unused)
 {
 	(void)subject;
 	(void)unused;
-	check_all_names(world, check_relays_published, NULL);
+	check_all_mx_hosts(world, check_relays_published, NULL);
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		if (uses_the_mesh(world, &world->domains[i]))
 			check_relays_accept(world, &world->domains[i]);
 	}
 }
 
-void checker_on_silence(struct world *world)
+void checker_on_vpn_stall(struct world *world)
 {
 	for (int64_t delay_ms = FLAP_CHECK_MS; delay_ms <= FAILOVER_MS; delay_ms += FLAP_CHECK_MS)
 		schedule_in(world, delay_ms, on_flap_check, NULL, 0);
@@ -511,7 +518,7 @@ static void on_relay_fault_lasts(struct world *world, void *subject, uint64_t fa
 	if (node->fault_until_ms[fault] <= world->now_ms)
 		return;
 	if (node->fault_since_ms[fault] <= world->now_ms - CANARY_WITHDRAW_MS)
-		check_all_names(world, check_broken_relay, node);
+		check_all_mx_hosts(world, check_broken_relay, node);
 	schedule_in(world, CHECK_INTERVAL_MS, on_relay_fault_lasts, subject, fault);
 }
 
@@ -537,7 +544,7 @@ static void sample_exposure(struct world *world, const struct domain *domain)
 		for (unsigned k = 0; k < addresses.count; k++) {
 			const struct address *address = &addresses.list[k];
 
-			working += !is_useless(world, address, domain) &&
+			working += !is_unusable(world, address, domain) &&
 			           !node_at_public(world, address)->drains;
 		}
 		if (working == 0)
@@ -568,7 +575,7 @@ static void on_periodic_check(struct world *world, void *subject, uint64_t unuse
 		sample_exposure(world, &world->domains[i]);
 		check_relays_accept(world, &world->domains[i]);
 	}
-	check_all_names(world, check_name, NULL);
+	check_all_mx_hosts(world, check_mx_host, NULL);
 	schedule_in(world, CHECK_INTERVAL_MS, on_periodic_check, subject, unused);
 }
 
@@ -580,19 +587,19 @@ static void check_newcomer_relay(struct world *world, const struct domain *domai
 	bool is_settled = member->configured_ms < world->now_ms - MINUTE;
 	enum excuse unready = is_settled ? excuse_new_relay(world, relay, domain) : EXCUSE_JUST_CONFIGURED;
 
-	if (rule_applies(
-	            world, RULE_NEWCOMER_ACCEPTED, either(unready, excuse_silence(world, relay, member))) &&
+	if (rule_applies(world, RULE_NEWCOMER_ACCEPTED,
+	            first_excuse(unready, excuse_vpn_stall(world, relay, member))) &&
 	        mta_defers(world, relay, domain->name))
 		violation(world, RULE_NEWCOMER_ACCEPTED, "%s defers mail for %s, whose setup is complete",
 		        relay->name, domain->name);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && world->pool_count > 0; i++) {
 		const struct node *publisher = &world->nodes[i];
-		struct name_view view = view_name(world, publisher, 0, domain);
+		struct mx_host_view view = view_mx_host(world, publisher, 0, domain);
 		enum excuse excuse =
-		        either(unready, excuse_any_domain(world, relay, domain, excuse_new_relay));
+		        first_excuse(unready, excuse_any_domain(world, relay, domain, excuse_new_relay));
 
-		excuse = either(excuse, excuse_publisher(world, publisher));
-		excuse = either(
+		excuse = first_excuse(excuse, excuse_publisher(world, publisher));
+		excuse = first_excuse(
 		        excuse, are_connected(world, publisher, relay) ? EXCUSE_NONE : EXCUSE_NO_GOSSIP);
 		if (rule_applies(world, RULE_NEWCOMER_PUBLISHED, excuse) &&
 		        !address_set_contains(&view.addresses, &relay->public))

@@ -26,7 +26,7 @@ void checker_init(struct world *world);
 void checker_on_power_off(struct world *world, struct node *node);
 
 /* Checks for one minute that a brief VPN stall causes no withdrawals or lasting deferrals. */
-void checker_on_silence(struct world *world);
+void checker_on_vpn_stall(struct world *world);
 
 /* Schedules checks that a relay that started rejecting or discarding mail is withdrawn in time. */
 void checker_on_relay_fault(struct world *world, struct node *node, enum fault fault);

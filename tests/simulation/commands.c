@@ -201,7 +201,7 @@ static void undo_relay(struct world *world, struct node *node)
 {
 	trace(world, node, "undoes its relay");
 	checker_on_undo(world, node);
-	internet_host(world, &node->public)->foreign_since_ms = world->now_ms;
+	internet_host(world, &node->public)->reassigned_ms = world->now_ms;
 	node->has_undone_relay = true;
 	node->has_relay_queue = false;
 	mta_wipe_relay(&node->mta);
@@ -215,7 +215,7 @@ static void on_leave_step(struct world *world, void *subject, uint64_t departure
 
 	if (!node->has_left || departure != node->departures)
 		return;
-	if (node->relays && !static_mx_leads_to(world, node)) {
+	if (node->relays && !static_mx_points_to(world, node)) {
 		trace(world, node, "no longer relays");
 		node->relays = false;
 		node->has_relay_queue = true;
@@ -235,7 +235,7 @@ static void on_return(struct world *world, void *subject, uint64_t unused)
 
 	(void)unused;
 	trace(world, node, "relays again");
-	internet_host(world, &node->public)->foreign_since_ms = 0;
+	internet_host(world, &node->public)->reassigned_ms = 0;
 	node->relays = true;
 	node->drains = node->has_left = node->has_undone_relay = false;
 	node_reload(world, node);
@@ -253,8 +253,8 @@ static void leave_for_a_while(struct world *world, struct node *node)
 
 const struct incident commands[] = {
         {"remove-friend", 100, friend_removals_remove_friend},
-        {"remove-absent-friend", 100, friend_removals_remove_absent_friend},
-        {"secede", 60, friend_removals_secede},
+        {"remove-offline-friend", 100, friend_removals_remove_offline_friend},
+        {"isolate-pair", 60, friend_removals_isolate_pair},
         {"forward-queue", 100, friend_removals_forward_queue},
         {"deny-friend", 100, friend_removals_deny_friend},
         {"leave", 100, leave_for_a_while},

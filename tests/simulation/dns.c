@@ -73,7 +73,7 @@ struct domain_name member_host(const struct world *world, unsigned pool, const u
 	return host;
 }
 
-bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node)
+bool domain_points_to_node(const struct world *world, const struct domain *domain, const struct node *node)
 {
 	for (unsigned pool = 0; pool < dns_zone_count(world); pool++) {
 		struct domain_name host = member_host(world, pool, node->key);
@@ -94,7 +94,7 @@ void domain_add_mx(struct world *world, struct domain *domain, unsigned preferen
 	mx->preference = preference;
 	snprintf(mx->host, sizeof mx->host, "%s", host);
 	for (unsigned i = 0; i < world->node_count; i++)
-		domain->was_named[i] |= domain_names_node(world, domain, &world->nodes[i]);
+		domain->was_mx_target[i] |= domain_points_to_node(world, domain, &world->nodes[i]);
 }
 
 /* --- Pool zones --- */
@@ -332,7 +332,7 @@ enum dns_status dns_query_server(
 	return copy != NULL ? served_zone_lookup(copy, host, out) : DNS_TIMEOUT;
 }
 
-const struct internet_host *dns_find_taken_address(
+const struct internet_host *dns_find_reassigned_address(
         struct world *world, unsigned index, const struct node *member)
 {
 	for (unsigned zone = 0; zone < dns_zone_count(world); zone++) {
@@ -342,7 +342,7 @@ const struct internet_host *dns_find_taken_address(
 		for (unsigned i = 0; i < addresses.count; i++) {
 			const struct internet_host *host = internet_host(world, &addresses.list[i]);
 
-			if (host != NULL && host->foreign_since_ms != 0 && !host->is_byzantine_choice)
+			if (host != NULL && host->reassigned_ms != 0 && !host->is_in_byzantine_card)
 				return host;
 		}
 	}

@@ -51,7 +51,7 @@ unsigned pool_index(struct world *world, const struct node *node, const char *na
 void domain_add_mx(struct world *world, struct domain *domain, unsigned preference, const char *host);
 
 /* Returns true if one of the domain's MX records points to the node's MX host, in any pool. */
-bool domain_names_node(const struct world *world, const struct domain *domain, const struct node *node);
+bool domain_points_to_node(const struct world *world, const struct domain *domain, const struct node *node);
 
 /*
  * Loads an EFFECT_ZONE into the node's name server. Reports a violation if BIND would reject the zone or it
@@ -86,7 +86,7 @@ enum dns_status dns_query_server(
  * Returns an address that name server `index` still lists for `member`, in any zone, after it was reassigned
  * from an honest member to an unrelated MTA. Returns NULL if there is none.
  */
-const struct internet_host *dns_find_taken_address(
+const struct internet_host *dns_find_reassigned_address(
         struct world *world, unsigned index, const struct node *member);
 
 /* Returns true if any name server for the first zone is up at its delegated address. */

@@ -9,8 +9,8 @@
 #include "tests/simulation/node.h"
 
 enum {
-	RESTART_MS = 5 * SECOND,  /* systemd restarts meshd */
-	SILENCE_MS = 20 * SECOND, /* too short to cause a withdrawal (SPEC 11.3) */
+	RESTART_MS = 5 * SECOND,    /* systemd restarts meshd */
+	VPN_STALL_MS = 20 * SECOND, /* too short to cause a withdrawal (SPEC 11.3) */
 	MTA_RESTART_MS = 3 * MINUTE,
 	FORGERY_MS = 10 * MINUTE,
 };
@@ -64,12 +64,12 @@ static void stop_vpn(struct world *world, struct node *node)
 }
 
 /* Drops VPN packets briefly. This is not recorded as a fault, so the checks treat the node as healthy. */
-static void fall_silent(struct world *world, struct node *node)
+static void stall_vpn(struct world *world, struct node *node)
 {
-	if (world->silent_until_ms > world->now_ms - MINUTE)
+	if (world->stalled_until_ms > world->now_ms - MINUTE)
 		return;
-	world->silent_until_ms = node->silent_until_ms = world->now_ms + SILENCE_MS;
-	checker_on_silence(world);
+	world->stalled_until_ms = node->stalled_until_ms = world->now_ms + VPN_STALL_MS;
+	checker_on_vpn_stall(world);
 }
 
 static void filter_port_25(struct world *world, struct node *node)
@@ -84,7 +84,7 @@ static void filter_port_25(struct world *world, struct node *node)
 /* Makes the relay reject or discard mail, as a runaway blocklist or broken content filter would. */
 static void break_relay_rules(struct world *world, struct node *node)
 {
-	enum fault fault = random_chance(world, 50) ? FAULT_RELAY_REFUSES : FAULT_RELAY_SWALLOWS;
+	enum fault fault = random_chance(world, 50) ? FAULT_RELAY_REJECTS : FAULT_RELAY_DISCARDS;
 
 	node_inject_fault(world, node, fault, random_duration(world));
 	checker_on_relay_fault(world, node, fault);
@@ -201,7 +201,7 @@ const struct incident faults[] = {
         {"stop-ingress", 40, stop_ingress},
         {"stop-name-server", 100, stop_name_server},
         {"stop-vpn", 100, stop_vpn},
-        {"fall-silent", 100, fall_silent},
+        {"stall-vpn", 100, stall_vpn},
         {"filter-port-25", 100, filter_port_25},
         {"kill-agent", 100, kill_agent},
         {"fill-disk", 100, fill_disk},

@@ -12,24 +12,24 @@ enum {
 	LINK_END_MS = 30 * MINUTE,
 	/* a publisher keeps routes while senders may use them (SPEC 8.5) */
 	PUBLISHER_LINK_END_MS = 4 * HOUR,
-	RED_MS = 15 * MINUTE,
+	ISOLATION_REPORT_MS = 15 * MINUTE,
 };
 
 /* State for an ordered pair of honest members. */
 struct pair {
-	int64_t connected_ms; /* when they were last known to be connected */
-	bool has_heard;       /* the first has had time to learn that the second removed it */
-	int64_t idle_ms;      /* fault-free time since the removal with nothing queued */
+	int64_t connected_ms;  /* when they were last known to be connected */
+	bool knows_of_removal; /* the first has had time to learn that the second removed it */
+	int64_t idle_ms;       /* fault-free time since the removal with nothing queued */
 };
 
 struct records {
 	struct pair pairs[WORLD_NODES_MAX][WORLD_NODES_MAX];
-	int64_t pathless_ms[WORLD_NODES_MAX]; /* time detectably cut off from the publishers */
+	int64_t isolated_ms[WORLD_NODES_MAX]; /* time detectably cut off from the publishers */
 };
 
 static bool has_removed(const struct node *node, const struct node *other)
 {
-	return node->parted_ms[other->index] > 0 && !node->friends[other->index];
+	return node->unfriended_ms[other->index] > 0 && !node->friends[other->index];
 }
 
 static bool is_blocked(const struct node *a, const struct node *b)
@@ -50,7 +50,7 @@ static bool are_undisturbed(const struct world *world, const struct node *a, con
 /* Excuses a pair whose TLS pins or state may be stale, since they have no session left to refresh them. */
 static enum excuse excuse_stale(const struct pair *pair, const struct node *a, const struct node *b)
 {
-	return max_ms(a->reset_ms, b->reset_ms) > pair->connected_ms - RECOVERY_MS ? EXCUSE_RESET_APART
+	return max_ms(a->reset_ms, b->reset_ms) > pair->connected_ms - RECOVERY_MS ? EXCUSE_STALE_PEER_STATE
 	                                                                           : EXCUSE_NONE;
 }
 
@@ -60,10 +60,10 @@ static void check_nothing_more_is_queued(
         struct world *world, const struct pair *pair, const struct node *relay, const struct node *home)
 {
 	int64_t since_ms = world->now_ms - SETUP_MS;
-	bool can_know =
-	        has_removed(relay, home) ? relay->parted_ms[home->index] <= since_ms : pair->has_heard;
+	bool can_know = has_removed(relay, home) ? relay->unfriended_ms[home->index] <= since_ms
+	                                         : pair->knows_of_removal;
 	enum excuse excuse =
-	        can_know && frozen_until_ms(relay) <= since_ms ? EXCUSE_NONE : EXCUSE_PARTING_UNSEEN;
+	        can_know && frozen_until_ms(relay) <= since_ms ? EXCUSE_NONE : EXCUSE_REMOVAL_UNSEEN;
 
 	if (rule_applies(world, RULE_FORMER_NOT_QUEUED, excuse) && mta_accepts_for(relay, home))
 		violation(world, RULE_FORMER_NOT_QUEUED, "%s still accepts mail for its former friend %s",
@@ -114,8 +114,8 @@ static void check_pair(
 		return;
 	}
 	if (node->reset_ms > world->now_ms - MINUTE)
-		pair->has_heard = false;
-	pair->has_heard |=
+		pair->knows_of_removal = false;
+	pair->knows_of_removal |=
 	        are_undisturbed(world, node, other) && excuse_stale(pair, node, other) == EXCUSE_NONE;
 	if (node->relays || node->has_relay_queue) {
 		check_nothing_more_is_queued(world, pair, node, other);
@@ -144,28 +144,29 @@ static bool knows_its_friends(
 		if (!node->friends[other->index] || node->blocks[other->index])
 			continue;
 		if (other->blocks[node->index] ||
-		        (has_removed(other, node) && !records->pairs[node->index][other->index].has_heard))
+		        (has_removed(other, node) &&
+		                !records->pairs[node->index][other->index].knows_of_removal))
 			return false;
 	}
 	return true;
 }
 
 /* Excuses a member whose gossip from the `linked` nodes may be missing or stale. */
-static enum excuse excuse_pathless(const struct world *world, const struct records *records,
+static enum excuse excuse_isolated(const struct world *world, const struct records *records,
         const struct node *member, const bool linked[WORLD_NODES_MAX])
 {
-	bool heard[WORLD_NODES_MAX] = {false};
+	bool reachable[WORLD_NODES_MAX] = {false};
 
 	if (!is_healthy(world, member))
 		return EXCUSE_HOME_FAULT;
 	if (member->configured_ms > world->now_ms - SETUP_MS) /* a new friend's answer may be pending */
 		return EXCUSE_JUST_CONFIGURED;
-	find_heard(world, member, heard);
+	find_gossip_reachable(world, member, reachable);
 	for (unsigned i = 0; i < world->node_count; i++) {
-		if (linked[i] && !heard[i])
+		if (linked[i] && !reachable[i])
 			return EXCUSE_NO_GOSSIP;
 		if (linked[i] && !knows_its_friends(world, records, &world->nodes[i]))
-			return EXCUSE_PARTING_UNSEEN;
+			return EXCUSE_REMOVAL_UNSEEN;
 	}
 	return EXCUSE_NONE;
 }
@@ -182,7 +183,7 @@ static bool depends_on_pool(const struct world *world, const struct node *member
 
 static void check_path(struct world *world, struct records *records, const struct node *member)
 {
-	int64_t *pathless_ms = &records->pathless_ms[member->index];
+	int64_t *isolated_ms = &records->isolated_ms[member->index];
 	bool linked[WORLD_NODES_MAX] = {false}, has_path = false;
 	enum excuse excuse;
 
@@ -190,18 +191,18 @@ static void check_path(struct world *world, struct records *records, const struc
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
 		has_path |= linked[i];
 	if (has_path || !depends_on_pool(world, member)) {
-		*pathless_ms = 0;
+		*isolated_ms = 0;
 		return;
 	}
-	excuse = excuse_pathless(world, records, member, linked);
-	*pathless_ms = excuse == EXCUSE_NONE ? *pathless_ms + MINUTE : 0;
-	if (excuse == EXCUSE_NONE && *pathless_ms <= RED_MS)
+	excuse = excuse_isolated(world, records, member, linked);
+	*isolated_ms = excuse == EXCUSE_NONE ? *isolated_ms + MINUTE : 0;
+	if (excuse == EXCUSE_NONE && *isolated_ms <= ISOLATION_REPORT_MS)
 		return;
-	if (rule_applies(world, RULE_NO_PATH_IS_RED, excuse) &&
+	if (rule_applies(world, RULE_ISOLATION_REPORTED, excuse) &&
 	        core_view_node(member->core).health.state != HEALTH_FAILING)
-		violation(world, RULE_NO_PATH_IS_RED,
-		        "%s has had no path to a publisher for %d minutes but reports no failure", member->name,
-		        (int)(*pathless_ms / MINUTE));
+		violation(world, RULE_ISOLATION_REPORTED,
+		        "%s has had no path to a publisher for %d minutes but reports no failure",
+		        member->name, (int)(*isolated_ms / MINUTE));
 }
 
 static void on_check(struct world *world, void *subject, uint64_t unused)

@@ -8,10 +8,10 @@
 
 enum {
 	MONITOR_MS = 10 * SECOND,
-	LAST_RESORT_MS = 30 * MINUTE, /* after all faults have ended */
+	FORWARD_STRANDED_MS = 30 * MINUTE, /* after all faults have ended */
 };
 
-static bool can_part(const struct node *node, const struct node *other)
+static bool can_unfriend(const struct node *node, const struct node *other)
 {
 	return !other->is_byzantine && other->setup_steps_left == 0 && nodes_are_friends(node, other);
 }
@@ -24,7 +24,7 @@ static struct node *random_friend(struct world *world, const struct node *node)
 	for (unsigned i = 0; i < world->node_count; i++) {
 		struct node *other = &world->nodes[(first + i) % world->node_count];
 
-		if (can_part(node, other))
+		if (can_unfriend(node, other))
 			return other;
 	}
 	return NULL;
@@ -111,7 +111,7 @@ static void on_friend_remove(struct world *world, void *subject, uint64_t index)
 		return;
 	trace(world, node, "removes the friend %s", other->name);
 	node->friends[index] = node->denies[index] = false;
-	node->parted_ms[index] = world->now_ms;
+	node->unfriended_ms[index] = world->now_ms;
 	if (!node->blocks[index])
 		node->former[index] =
 		        (struct former){.removed_s = node_wall_ms(node, world->now_ms) / DAY * (DAY / SECOND),
@@ -149,7 +149,7 @@ void friend_removals_forward_queue(struct world *world, struct node *node)
 }
 
 /* Forwards any mail that is still stranded. The nothing-stranded rule checks whether that was avoidable. */
-static void on_last_resort(struct world *world, void *subject, uint64_t index)
+static void on_forward_stranded(struct world *world, void *subject, uint64_t index)
 {
 	struct node *relay = subject;
 
@@ -160,7 +160,7 @@ static void on_last_resort(struct world *world, void *subject, uint64_t index)
 }
 
 /* Removes `other` as a friend of `node`. The other operator follows suit immediately, later or never. */
-static void part(struct world *world, struct node *node, struct node *other)
+static void unfriend(struct world *world, struct node *node, struct node *other)
 {
 	node->planned_friends[other->index] = other->planned_friends[node->index] = false;
 	on_friend_remove(world, node, other->index);
@@ -168,8 +168,8 @@ static void part(struct world *world, struct node *node, struct node *other)
 		on_friend_remove(world, other, node->index);
 	else if (random_chance(world, 50))
 		operator_schedule_soon(world, on_friend_remove, other, node->index);
-	schedule_at(world, world->heal_ms + LAST_RESORT_MS, on_last_resort, node, other->index);
-	schedule_at(world, world->heal_ms + LAST_RESORT_MS, on_last_resort, other, node->index);
+	schedule_at(world, world->heal_ms + FORWARD_STRANDED_MS, on_forward_stranded, node, other->index);
+	schedule_at(world, world->heal_ms + FORWARD_STRANDED_MS, on_forward_stranded, other, node->index);
 }
 
 void friend_removals_remove_friend(struct world *world, struct node *node)
@@ -178,11 +178,11 @@ void friend_removals_remove_friend(struct world *world, struct node *node)
 
 	if (other == NULL)
 		return;
-	part(world, node, other);
+	unfriend(world, node, other);
 	look_for_friends_later(world);
 }
 
-static void on_parting_in_absence(struct world *world, void *subject, uint64_t unused)
+static void on_removal_during_outage(struct world *world, void *subject, uint64_t unused)
 {
 	struct node *home = subject, *relay = random_friend(world, home);
 
@@ -190,39 +190,39 @@ static void on_parting_in_absence(struct world *world, void *subject, uint64_t u
 	if (relay == NULL || world->now_ms >= world->heal_ms)
 		return;
 	if (node_has_fault(world, home, FAULT_POWER_OFF) || random_chance(world, 50))
-		part(world, relay, home);
+		unfriend(world, relay, home);
 	else
-		part(world, home, relay);
+		unfriend(world, home, relay);
 	look_for_friends_later(world);
 }
 
-void friend_removals_remove_absent_friend(struct world *world, struct node *node)
+void friend_removals_remove_offline_friend(struct world *world, struct node *node)
 {
 	static const enum fault outages[] = {FAULT_POWER_OFF, FAULT_VPN_DOWN, FAULT_INGRESS_DOWN};
 	int64_t duration_ms = random_duration(world);
 
 	node_inject_fault(world, node, outages[random_index(world, COUNT_OF(outages))], duration_ms);
-	schedule_in(world, duration_ms / 2, on_parting_in_absence, node, 0);
+	schedule_in(world, duration_ms / 2, on_removal_during_outage, node, 0);
 }
 
-static void part_from_all_but(struct world *world, struct node *node, const struct node *companion)
+static void unfriend_all_except(struct world *world, struct node *node, const struct node *companion)
 {
 	for (struct node *other = world->nodes; other < world->nodes + world->node_count; other++) {
-		if (other != companion && can_part(node, other))
-			part(world, other, node);
+		if (other != companion && can_unfriend(node, other))
+			unfriend(world, other, node);
 	}
 }
 
-void friend_removals_secede(struct world *world, struct node *node)
+void friend_removals_isolate_pair(struct world *world, struct node *node)
 {
 	struct node *companion = &world->nodes[WORLD_PUBLISHERS];
 
-	while (companion < world->nodes + world->node_count && !can_part(node, companion))
+	while (companion < world->nodes + world->node_count && !can_unfriend(node, companion))
 		companion++;
 	if (node->publishes || companion == world->nodes + world->node_count)
 		return;
-	part_from_all_but(world, node, companion);
-	part_from_all_but(world, companion, node);
+	unfriend_all_except(world, node, companion);
+	unfriend_all_except(world, companion, node);
 	look_for_friends_later(world);
 }
 

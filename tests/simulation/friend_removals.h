@@ -11,10 +11,10 @@
 void friend_removals_remove_friend(struct world *world, struct node *node);
 
 /* Runs `friend remove` in the middle of an outage at `node`, so that mail is queued for it. */
-void friend_removals_remove_absent_friend(struct world *world, struct node *node);
+void friend_removals_remove_offline_friend(struct world *world, struct node *node);
 
 /* Splits two friends off from everyone else, including the publishers. They still relay for each other. */
-void friend_removals_secede(struct world *world, struct node *node);
+void friend_removals_isolate_pair(struct world *world, struct node *node);
 
 /* Runs `queue forward` on every relay that has mail queued for a former friend. */
 void friend_removals_forward_queue(struct world *world, struct node *node);

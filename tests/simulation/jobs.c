@@ -119,8 +119,8 @@ static void run_domain_audit(const struct job_call *call)
 
 static void run_host_lookup(const struct job_call *call)
 {
-	call->result->host_lookup.address4 = call->node->named_public;
-	if (call->node->named_public.length == 0)
+	call->result->host_lookup.address4 = call->node->dynamic_dns_address;
+	if (call->node->dynamic_dns_address.length == 0)
 		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("no such host"));
 }
 
@@ -252,7 +252,7 @@ static struct domain_name find_banner(
 	const struct node *relay = node_at_public(world, address);
 	const struct internet_host *host = internet_host(world, address);
 
-	if (node->has_port25_shut)
+	if (node->is_port25_blocked)
 		return (struct domain_name){""};
 	if (node_has_fault(world, node, FAULT_SMTP_INTERCEPTED))
 		return (struct domain_name){"mail.provider.example"};
@@ -260,7 +260,7 @@ static struct domain_name find_banner(
 		return (struct domain_name){""};
 	if (relay != NULL && mta_is_reachable(world, relay))
 		return mta_banner(relay);
-	if (relay == NULL && host != NULL && host->foreign_since_ms != 0)
+	if (relay == NULL && host != NULL && host->reassigned_ms != 0)
 		return (struct domain_name){"mail.unrelated.example"};
 	return (struct domain_name){""};
 }
@@ -483,7 +483,7 @@ static void run_relay_roster(const struct job_call *call)
 }
 
 /* Adds each claimed domain to `report`. The node's server rejects those for which it has no mailboxes. */
-static void survey_domains(const struct world *world, const struct node *node, struct ingress_status *report)
+static void report_domains(const struct world *world, const struct node *node, struct ingress_status *report)
 {
 	for (unsigned i = 0; i < world->domain_count; i++) {
 		const struct domain *domain = &world->domains[i];
@@ -514,11 +514,11 @@ static void run_ingress_status(const struct job_call *call)
 	                .canary_count = COUNT_OF(mta->canaries),
 	                .accepts_ipv6 = true},
 	};
-	survey_domains(call->world, call->node, &call->result->ingress.report);
+	report_domains(call->world, call->node, &call->result->ingress.report);
 }
 
 /* Returns an empty result, for jobs whose subject is not modeled. */
-static void find_nothing(const struct job_call *call)
+static void run_noop(const struct job_call *call)
 {
 	(void)call;
 }
@@ -549,12 +549,12 @@ void job_run(
 	        [JOB_MTA_PROBE] = run_mta_probe,
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
-	        [JOB_HOME_QUEUE] = find_nothing,
+	        [JOB_HOME_QUEUE] = run_noop,
 	        [JOB_HOST_LOOKUP] = run_host_lookup,
-	        [JOB_HELO_LOOKUP] = find_nothing,
-	        [JOB_EXIT_PORT] = find_nothing,
-	        [JOB_EXIT_NAMES] = find_nothing,
-	        [JOB_LIST_MESSAGES] = find_nothing,
+	        [JOB_HELO_LOOKUP] = run_noop,
+	        [JOB_EXIT_PORT] = run_noop,
+	        [JOB_EXIT_NAMES] = run_noop,
+	        [JOB_LIST_MESSAGES] = run_noop,
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
 	        [JOB_DOMAIN_AUDIT] = run_domain_audit,

@@ -59,7 +59,7 @@ void mail_finish(struct world *world, struct mail *mail, const struct node *node
 	mail->timer++;
 	last->pending_slot = mail->pending_slot;
 	log->pending[last->pending_slot] = last;
-	outcome_judge(world, mail);
+	outcome_check_message(world, mail);
 }
 
 void mail_print_history(const struct mail *mail)
@@ -159,31 +159,32 @@ bool mail_has_stale_dns(const struct world *world, const struct mail *mail)
 }
 
 /* Classifies why `publisher` still lists `host` after it was reassigned to an unrelated MTA. */
-static enum outcome explain_foreign_address(
+static enum outcome classify_stale_listing(
         const struct world *world, const struct node *publisher, const struct internet_host *host)
 {
 	int64_t noticed_ms = world->now_ms - WITHDRAWAL_MS;
 	const int64_t *until_ms = publisher->fault_until_ms;
 
-	if (host->foreign_since_ms > noticed_ms)
-		return OUTCOME_FOREIGN_RECENT;
+	if (host->reassigned_ms > noticed_ms)
+		return OUTCOME_REASSIGNED_RECENT;
 	if (until_ms[FAULT_POWER_OFF] > noticed_ms || until_ms[FAULT_AGENT_DOWN] > noticed_ms ||
 	        until_ms[FAULT_DISK_FULL] > noticed_ms || publisher->has_lost_disk)
-		return OUTCOME_FOREIGN_FROZEN;
+		return OUTCOME_REASSIGNED_FROZEN;
 	/* The name server becomes reachable at its new address just before it updates its zone. */
 	if (host->owner == publisher && publisher->configured_ms > noticed_ms)
-		return OUTCOME_FOREIGN_UNPROBED;
-	return can_probe_since(publisher, noticed_ms) ? OUTCOME_FOREIGN_OVERLOOKED : OUTCOME_FOREIGN_UNPROBED;
+		return OUTCOME_REASSIGNED_UNPROBED;
+	return can_probe_since(publisher, noticed_ms) ? OUTCOME_REASSIGNED_OVERLOOKED
+	                                              : OUTCOME_REASSIGNED_UNPROBED;
 }
 
-static enum outcome explain_foreign_bounce(const struct world *world, const struct mail *mail,
+static enum outcome classify_stale_bounce(const struct world *world, const struct mail *mail,
         const struct node *publisher, const struct internet_host *host)
 {
-	enum outcome outcome =
-	        publisher != NULL ? explain_foreign_address(world, publisher, host) : OUTCOME_FOREIGN_BY_HAND;
+	enum outcome outcome = publisher != NULL ? classify_stale_listing(world, publisher, host)
+	                                         : OUTCOME_REASSIGNED_STATIC;
 
-	return outcome != OUTCOME_FOREIGN_RECENT && mail_has_stale_dns(world, mail)
-	               ? OUTCOME_FOREIGN_STALE_DNS
+	return outcome != OUTCOME_REASSIGNED_RECENT && mail_has_stale_dns(world, mail)
+	               ? OUTCOME_REASSIGNED_STALE_DNS
 	               : outcome;
 }
 
@@ -201,9 +202,9 @@ static enum smtp_reply send_to_target(struct world *world, struct mail *mail, co
 	}
 	if (node != NULL)
 		return mta_receive(world, node, mail);
-	if (host == NULL || host->foreign_since_ms == 0)
+	if (host == NULL || host->reassigned_ms == 0)
 		return SMTP_NO_ANSWER;
-	mail_finish(world, mail, NULL, explain_foreign_bounce(world, mail, target->publisher, host));
+	mail_finish(world, mail, NULL, classify_stale_bounce(world, mail, target->publisher, host));
 	return SMTP_REJECTED;
 }
 
@@ -338,17 +339,17 @@ bool domain_is_set_up(const struct world *world, const struct domain *domain)
 	const struct node *home = domain->home;
 
 	return home->is_installed && domain->is_claimed[home->index] && domain->has_mailbox[home->index] &&
-	       domain_names_node(world, domain, home);
+	       domain_points_to_node(world, domain, home);
 }
 
 /* Until a home has had a path to a publisher, no name server can know its relays. */
-static void note_whether_heard(const struct world *world, const struct node *home)
+static void update_reached_publisher(const struct world *world, const struct node *home)
 {
-	bool heard[WORLD_NODES_MAX] = {false};
+	bool reachable[WORLD_NODES_MAX] = {false};
 
-	find_heard(world, home, heard);
+	find_gossip_reachable(world, home, reachable);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
-		world->mail->was_heard[home->index] |= heard[i] || world->pool_count == 0;
+		world->mail->has_reached_publisher[home->index] |= reachable[i] || world->pool_count == 0;
 }
 
 /* The home's own route counts only while it has power, since its friends may not know the domain yet. */
@@ -362,7 +363,8 @@ static bool is_routable(const struct world *world, const struct domain *domain)
 		if (node != domain->home || !node_has_fault(world, node, FAULT_POWER_OFF))
 			has_route |= node->mta.accepts_since_ms[domain->index] > 0;
 	}
-	return has_route && world->mail->was_heard[domain->home->index] && domain_is_set_up(world, domain);
+	return has_route && world->mail->has_reached_publisher[domain->home->index] &&
+	       domain_is_set_up(world, domain);
 }
 
 static void append(struct mail ***list, unsigned *count, struct mail *mail)
@@ -384,7 +386,7 @@ static void on_write_message(struct world *world, void *subject, uint64_t unused
 	mail->user = random_index(world, random_chance(world, 15) ? WORLD_USERS : UNKNOWN_USER);
 	mail->resolver = random_index(world, RESOLVER_COUNT);
 	mail->written_ms = world->now_ms;
-	note_whether_heard(world, mail->domain->home);
+	update_reached_publisher(world, mail->domain->home);
 	mail->was_routable = is_routable(world, mail->domain);
 	append(&log->all, &log->count, mail);
 	append(&log->pending, &log->pending_count, mail);

@@ -18,28 +18,28 @@ enum outcome {
 	OUTCOME_DISK_LOST,
 
 	/* Lost at a misconfigured honest relay, within (EARLY) or after (LATE) the first 15 minutes. */
-	OUTCOME_REFUSED_EARLY,
-	OUTCOME_REFUSED_LATE,
+	OUTCOME_REJECTED_EARLY,
+	OUTCOME_REJECTED_LATE,
 	OUTCOME_DISCARDED_EARLY,
 	OUTCOME_DISCARDED_LATE,
 
 	/* Delivered at the old home after a domain has moved, because */
-	OUTCOME_OLD_HOME_BLIND,     /* it could not look up the MX or update its ingress */
+	OUTCOME_OLD_HOME_UNAWARE,   /* it could not look up the MX or update its ingress */
 	OUTCOME_OLD_HOME_UNCLAIMED, /* the new home did not claim the domain yet */
 	OUTCOME_OLD_HOME_STALE_MX,  /* the sender's resolver ignores TTLs */
 	OUTCOME_OLD_HOME_OTHER,
 
 	/* Lost at a Byzantine relay of the recipient. */
-	OUTCOME_SWALLOWED,
+	OUTCOME_BYZANTINE_DISCARD,
 	OUTCOME_BYZANTINE_BOUNCE,
 
 	/* Bounced by an unrelated MTA at a relay's former address, which was still in DNS because */
-	OUTCOME_FOREIGN_RECENT,     /* it changed hands only minutes ago */
-	OUTCOME_FOREIGN_STALE_DNS,  /* the sender's resolver ignores TTLs */
-	OUTCOME_FOREIGN_FROZEN,     /* the publisher could not change its zone */
-	OUTCOME_FOREIGN_UNPROBED,   /* the publisher could not probe it */
-	OUTCOME_FOREIGN_BY_HAND,    /* there is no pool, and the owner had not deleted it */
-	OUTCOME_FOREIGN_OVERLOOKED, /* none of these: a bug */
+	OUTCOME_REASSIGNED_RECENT,     /* it changed hands only minutes ago */
+	OUTCOME_REASSIGNED_STALE_DNS,  /* the sender's resolver ignores TTLs */
+	OUTCOME_REASSIGNED_FROZEN,     /* the publisher could not change its zone */
+	OUTCOME_REASSIGNED_UNPROBED,   /* the publisher could not probe it */
+	OUTCOME_REASSIGNED_STATIC,     /* there is no pool, and the owner had not deleted it */
+	OUTCOME_REASSIGNED_OVERLOOKED, /* none of these: a bug */
 
 	OUTCOME_MISTYPED_MX,     /* bounced, since a static MX has no wildcard fallback */
 	OUTCOME_OUTLASTED_QUEUE, /* expired at a relay, with --short-queue */
@@ -74,15 +74,15 @@ struct mail {
 	int64_t written_ms, ended_ms;
 	enum outcome outcome;
 
-	struct node *holder;      /* the relay that has it queued; NULL: still at the sender */
-	int64_t accepted_ms;      /* by `holder` */
-	int64_t backoff_ms;       /* before the next attempt */
-	uint64_t timer;           /* generation counter that cancels superseded attempts */
-	unsigned attempts;        /* by the sender, while DNS worked */
-	enum deferral deferral;   /* why the last attempt by `holder` failed */
-	bool is_held;             /* by `meshctl queue hold` */
-	bool was_held;            /* `holder` held its route or lost track of the route's owner */
-	bool met_byzantine_relay; /* deliberately deferred by one of the recipient's relays */
+	struct node *holder;           /* the relay that has it queued; NULL: still at the sender */
+	int64_t accepted_ms;           /* by `holder` */
+	int64_t backoff_ms;            /* before the next attempt */
+	uint64_t timer;                /* generation counter that cancels superseded attempts */
+	unsigned attempts;             /* by the sender, while DNS worked */
+	enum deferral deferral;        /* why the last attempt by `holder` failed */
+	bool is_held;                  /* by `meshctl queue hold` */
+	bool was_held;                 /* `holder` held its route or lost track of the route's owner */
+	bool was_maliciously_deferred; /* deliberately deferred by one of the recipient's relays */
 
 	struct history_entry {
 		int64_t at_ms;
@@ -97,7 +97,8 @@ struct mail_log {
 	unsigned count;
 	struct mail **pending; /* those without an outcome, in no order */
 	unsigned pending_count;
-	bool was_heard[WORLD_NODES_MAX]; /* per home: gossip has reached a publisher at least once */
+	bool has_reached_publisher[WORLD_NODES_MAX]; /* per home: gossip has reached a publisher at least once
+	                                              */
 };
 
 /* Creates the mail log and starts the senders. */

@@ -47,7 +47,7 @@ static const char usage[] =
 /* The options of the command line, or of one line of a plan. */
 struct request {
 	struct simulation_options options; /* of the first seed */
-	bool names_seed;                   /* --seed was given */
+	bool has_explicit_seed;            /* --seed was given */
 	uint64_t seeds;                    /* 0: not given */
 	const char *plan, *sabotage;       /* NULL: not given */
 	unsigned jobs;
@@ -59,7 +59,7 @@ struct request {
 static _Noreturn void exit_with_usage(void)
 {
 	fputs(usage, stderr);
-	exit(EXIT_TROUBLE);
+	exit(EXIT_ERROR);
 }
 
 static uint64_t parse_number(const char *text, uint64_t min, uint64_t max)
@@ -115,7 +115,7 @@ static void parse_options(int argc, char **argv, struct request *request)
 		case 's':
 		case 'S':
 			options->seed = parse_number(optarg, 0, UINT64_MAX);
-			request->names_seed = option == 's';
+			request->has_explicit_seed = option == 's';
 			break;
 		case 'p':
 			request->plan = optarg;
@@ -198,7 +198,7 @@ static char *read_plan(const char *path)
 
 	if (file == NULL || fread(text, 1, sizeof text, file) == sizeof text || ferror(file)) {
 		fprintf(stderr, "simulator: cannot read the plan %s, or it is too long\n", path);
-		exit(EXIT_TROUBLE);
+		exit(EXIT_ERROR);
 	}
 	fclose(file);
 	return text;
@@ -234,18 +234,19 @@ static void start_plan(struct campaign *campaign, const struct request *request)
 		if (!parse_plan_line(strsep(&text, "\n"), &line))
 			continue;
 		start_seeds(campaign, &line);
-		if (!line.names_seed)
+		if (!line.has_explicit_seed)
 			fresh += line.seeds;
 	}
 }
 
 /* Checks the whole-run rules and prints the summary tables. Returns false if any of those rules fail. */
-static bool conclude(struct tally *tally, bool is_partial, bool expects_expiry)
+static bool finish_run(struct tally *tally, bool is_partial, bool expects_expiry)
 {
 	bool has_few_attempts = tally_check_attempts(tally, is_partial);
 
 	tally_print(tally);
-	return (is_partial || verdicts_are_complete(&tally->verdicts, expects_expiry)) && has_few_attempts;
+	return (is_partial || rule_counts_are_complete(&tally->rule_counts, expects_expiry)) &&
+	       has_few_attempts;
 }
 
 static bool run_campaign(const struct request *request)
@@ -259,7 +260,7 @@ static bool run_campaign(const struct request *request)
 	else
 		start_seeds(&campaign, request);
 	campaign_wait(&campaign);
-	passed = conclude(&campaign.tally, request->is_partial, request->plan != NULL);
+	passed = finish_run(&campaign.tally, request->is_partial, request->plan != NULL);
 	printf("\n%" PRIu64 " seeds, %" PRIu64 " failed\n", campaign.started, campaign.failed);
 	return passed && campaign.failed == 0;
 }
@@ -269,7 +270,7 @@ static bool run_seed(const struct simulation_options *options)
 	struct tally tally = {.messages = 0};
 	bool passed = simulation_run(options, &tally);
 
-	conclude(&tally, true, false);
+	finish_run(&tally, true, false);
 	printf("\nSeed %" PRIu64 " %s.\n", options->seed, passed ? "passed" : "failed");
 	return passed;
 }
@@ -283,7 +284,7 @@ static enum rule parse_rule(const char *name)
 			return rule;
 	}
 	fprintf(stderr, "simulator: unknown rule %s. Any run lists the rules.\n", name);
-	exit(EXIT_TROUBLE);
+	exit(EXIT_ERROR);
 }
 
 /* Runs seeds until the saboteur breaks its rule. Prints the result as a line of TAP, and returns it. */
@@ -297,7 +298,7 @@ static bool test_rule(enum rule rule, struct simulation_options options)
 		campaign_start(&campaign, &options);
 		if (rule == RULE_FEW_ATTEMPTS_OVERALL)
 			tally_check_attempts(&campaign.tally, false);
-		is_broken = campaign.tally.verdicts.broken[rule] > 0;
+		is_broken = campaign.tally.rule_counts.broken[rule] > 0;
 		has_crashed = campaign.failed > 0 && !is_broken;
 		options.seed++;
 	}
@@ -311,7 +312,7 @@ static bool run_sabotage(const struct request *request)
 	struct simulation_options options = request->options;
 	bool passed = true;
 
-	if (request->names_seed)
+	if (request->has_explicit_seed)
 		return sabotage_prepare(parse_rule(request->sabotage), &options) && run_seed(&options);
 	printf("The first seed is %" PRIu64 ".\n", options.seed);
 	if (strcmp(request->sabotage, "all") != 0)
@@ -328,7 +329,7 @@ int main(int argc, char **argv)
 
 	parse_options(argc, argv, &request);
 	if (sodium_init() < 0)
-		return EXIT_TROUBLE;
+		return EXIT_ERROR;
 	if (request.sabotage != NULL)
 		passed = run_sabotage(&request);
 	else if (request.seeds > 0 || request.plan != NULL)

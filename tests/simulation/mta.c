@@ -59,9 +59,10 @@ static void check_next_hop(struct world *world, const struct node *node, const s
 
 	if (entry->state != ROUTE_DELETED && !address_is_loopback(&entry->next_hop.address) &&
 	        rule_fails(world, RULE_ROUTES_TO_FRIENDS,
-	                home != NULL && (node->friends[home->index] || node->parted_ms[home->index] > 0)))
-		violation(world, RULE_ROUTES_TO_FRIENDS, "%s routes %s to %s, which is not a friend's address",
-		        node->name, entry->domain, address_text(&entry->next_hop.address).text);
+	                home != NULL && (node->friends[home->index] || node->unfriended_ms[home->index] > 0)))
+		violation(world, RULE_ROUTES_TO_FRIENDS,
+		        "%s routes %s to %s, which is not a friend's address", node->name, entry->domain,
+		        address_text(&entry->next_hop.address).text);
 }
 
 void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry)
@@ -187,7 +188,7 @@ struct node *mta_next_hop(struct world *world, const struct node *node, const ch
 	                                                     : node_at_vpn(world, &route->next_hop.address);
 }
 
-static bool leads_to(const struct mta_route *route, const struct node *home)
+static bool routes_to(const struct mta_route *route, const struct node *home)
 {
 	return route != NULL && address_compare(&route->next_hop.address, &home->vpn) == 0;
 }
@@ -195,7 +196,7 @@ static bool leads_to(const struct mta_route *route, const struct node *home)
 bool mta_accepts_for(const struct node *relay, const struct node *home)
 {
 	for (unsigned i = 0; i < relay->mta.route_count; i++) {
-		if (leads_to(&relay->mta.routes[i], home) && accepts_new_mail(&relay->mta.routes[i]))
+		if (routes_to(&relay->mta.routes[i], home) && accepts_new_mail(&relay->mta.routes[i]))
 			return true;
 	}
 	return false;
@@ -208,7 +209,7 @@ unsigned mta_count_queued_for(const struct world *world, const struct node *rela
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
 		const struct mail *mail = world->mail->pending[i];
 
-		count += mail->holder == relay && leads_to(find_route(relay, mail->domain->name), home);
+		count += mail->holder == relay && routes_to(find_route(relay, mail->domain->name), home);
 	}
 	return count;
 }
@@ -235,7 +236,7 @@ static enum outcome explain_old_home(const struct world *world, const struct mai
 	if (mail->written_ms < domain->moved_ms + 2 * domain->ttl_ms)
 		return OUTCOME_DELIVERED;
 	if (max_ms(frozen_until_ms(domain->old_home), domain->outage_until_ms) > world->now_ms - SETUP_MS)
-		return OUTCOME_OLD_HOME_BLIND;
+		return OUTCOME_OLD_HOME_UNAWARE;
 	if (!domain->is_claimed[domain->home->index])
 		return OUTCOME_OLD_HOME_UNCLAIMED;
 	return mail_has_stale_dns(world, mail) ? OUTCOME_OLD_HOME_STALE_MX : OUTCOME_OLD_HOME_OTHER;
@@ -262,19 +263,19 @@ static enum smtp_reply deliver(struct world *world, struct node *node, struct ma
 
 bool mta_loses_mail(const struct world *world, const struct node *node, const struct domain *domain)
 {
-	return (node_has_fault(world, node, FAULT_RELAY_REFUSES) ||
-	               node_has_fault(world, node, FAULT_RELAY_SWALLOWS)) &&
+	return (node_has_fault(world, node, FAULT_RELAY_REJECTS) ||
+	               node_has_fault(world, node, FAULT_RELAY_DISCARDS)) &&
 	       accepts_new_mail(find_route(node, domain->name));
 }
 
 static enum outcome explain_broken_relay(const struct world *world, const struct node *node)
 {
-	bool refuses = node_has_fault(world, node, FAULT_RELAY_REFUSES);
-	int64_t since_ms = node->fault_since_ms[refuses ? FAULT_RELAY_REFUSES : FAULT_RELAY_SWALLOWS];
+	bool refuses = node_has_fault(world, node, FAULT_RELAY_REJECTS);
+	int64_t since_ms = node->fault_since_ms[refuses ? FAULT_RELAY_REJECTS : FAULT_RELAY_DISCARDS];
 
 	if (since_ms > world->now_ms - BROKEN_RELAY_MS)
-		return refuses ? OUTCOME_REFUSED_EARLY : OUTCOME_DISCARDED_EARLY;
-	return refuses ? OUTCOME_REFUSED_LATE : OUTCOME_DISCARDED_LATE;
+		return refuses ? OUTCOME_REJECTED_EARLY : OUTCOME_DISCARDED_EARLY;
+	return refuses ? OUTCOME_REJECTED_LATE : OUTCOME_DISCARDED_LATE;
 }
 
 /* Returns the home's response to the milter for this domain. Sets `*home` unless the home is down. */

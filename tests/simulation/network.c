@@ -54,7 +54,7 @@ bool network_reaches(const struct world *world, const struct node *a, const stru
 {
 	if (!network_has_link(world, a, b))
 		return false;
-	if (a != b && max_ms(a->silent_until_ms, b->silent_until_ms) > world->now_ms)
+	if (a != b && max_ms(a->stalled_until_ms, b->stalled_until_ms) > world->now_ms)
 		return false;
 	return !node_has_fault(world, a, FAULT_VPN_DOWN) && !node_has_fault(world, b, FAULT_VPN_DOWN) &&
 	       world->cut_until_ms[a->index][b->index] <= world->now_ms;

@@ -225,8 +225,8 @@ static void dial(struct world *world, struct node *node, const struct effect *ef
 
 	if (rule_fails(world, RULE_DIALS_FRIENDS,
 	            peer != NULL && (node->friends[peer->index] || node_former(node, peer) != NULL)))
-		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, which is not a friend's address", node->name,
-		        address_text(address).text);
+		violation(world, RULE_DIALS_FRIENDS, "%s dials %s, which is not a friend's address",
+		        node->name, address_text(address).text);
 	network_dial(world, node, effect->session, &effect->endpoint);
 }
 
@@ -411,9 +411,9 @@ void node_on_closed(struct world *world, struct node *node, uint32_t session, en
 
 static void set_public_address(const struct node *node, struct settings *settings)
 {
-	if (node->line == LINE_FIXED) {
+	if (node->address_mode == PUBLIC_FIXED) {
 		settings->public4 = node->configured_public;
-	} else if (node->line == LINE_BY_NAME) {
+	} else if (node->address_mode == PUBLIC_DYNAMIC_DNS) {
 		settings->public_source = ADDRESS_BY_NAME;
 		settings->public_host = domain_name_of(text_bytes("line.provider.example"));
 	} else {

@@ -169,7 +169,7 @@ static bool offers_to_relay(const struct node *node)
 
 bool operator_can_use(const struct world *world, const struct node *relay)
 {
-	return offers_to_relay(relay) && (world->pool_count > 0 || relay->line == LINE_FIXED);
+	return offers_to_relay(relay) && (world->pool_count > 0 || relay->address_mode == PUBLIC_FIXED);
 }
 
 /* Adds a second relay if there is only one, as `meshctl status` advises. */
@@ -198,7 +198,7 @@ static void on_unblock(struct world *world, void *subject, uint64_t other)
 	node->unblocked_ms = world->now_ms;
 	node_reload(world, node);
 	/* Re-add a removed friend, as `unblock` advises, so that queued mail can be delivered. */
-	if (node->parted_ms[other] > 0 || world->nodes[other].parted_ms[node->index] > 0)
+	if (node->unfriended_ms[other] > 0 || world->nodes[other].unfriended_ms[node->index] > 0)
 		operator_request_friendship(world, node, &world->nodes[other]);
 }
 
@@ -346,14 +346,14 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 
 /* --- Addresses, keys, mistakes --- */
 
-static void on_address_taken(struct world *world, void *subject, uint64_t unused)
+static void on_address_reassigned(struct world *world, void *subject, uint64_t unused)
 {
 	struct internet_host *host = subject;
 
 	(void)unused;
 	trace(world, host->owner, "loses its former address to an unrelated MTA");
-	if (host->foreign_since_ms == 0)
-		host->foreign_since_ms = world->now_ms;
+	if (host->reassigned_ms == 0)
+		host->reassigned_ms = world->now_ms;
 }
 
 void operator_assign_address(struct world *world, struct node *node)
@@ -362,13 +362,13 @@ void operator_assign_address(struct world *world, struct node *node)
 
 	/* The ISP may reassign the old address, immediately or after a delay. */
 	if (old != NULL && random_chance(world, 60))
-		schedule_in(world, random_chance(world, 50) ? 0 : random_duration(world), on_address_taken,
-		        old, 0);
+		schedule_in(world, random_chance(world, 50) ? 0 : random_duration(world),
+		        on_address_reassigned, old, 0);
 	node->public = internet_address(++world->last_public);
 	world->internet[world->last_public].owner = node;
 	if (node->has_undone_relay)
-		world->internet[world->last_public].foreign_since_ms = world->now_ms;
-	if (node->configured_public.length == 0 && node->line == LINE_FIXED)
+		world->internet[world->last_public].reassigned_ms = world->now_ms;
+	if (node->configured_public.length == 0 && node->address_mode == PUBLIC_FIXED)
 		node->configured_public = node->public;
 }
 
@@ -390,7 +390,7 @@ static void change_address(struct world *world, struct node *node)
 	if (node->public.length == 0 || world->last_public + 1 == INTERNET_SPARE_FIRST)
 		return;
 	operator_assign_address(world, node);
-	if (node->line == LINE_FIXED)
+	if (node->address_mode == PUBLIC_FIXED)
 		schedule_in(world, random_up_to(world, HOUR), on_address_noticed, node, 0);
 }
 
@@ -418,7 +418,7 @@ void operator_lose_address_unseen(struct world *world, struct node *node)
 	change_address(world, node);
 	if (old == NULL || old == internet_host(world, &node->public))
 		return;
-	old->foreign_since_ms = world->now_ms;
+	old->reassigned_ms = world->now_ms;
 	trace(world, publisher, "has fault %d", (int)fault);
 	node_inject_fault(world, publisher, fault, random_duration(world));
 }

@@ -22,10 +22,10 @@ enum {
 #define ATTEMPTS_PER_RUN_MAX 1.5 /* averaged over all seeds */
 
 enum fate {
-	FATE_OPEN,
-	FATE_ARRIVED, /* or was rejected by the mail server itself */
-	FATE_ASTRAY,  /* delivered elsewhere: breaks RULE_RIGHT_HOME */
-	FATE_FAILED,  /* bounced or lost: breaks RULE_MAIL_ARRIVES */
+	FATE_PENDING,
+	FATE_ARRIVED,      /* or was rejected by the mail server itself */
+	FATE_MISDELIVERED, /* delivered elsewhere: breaks RULE_RIGHT_HOME */
+	FATE_FAILED,       /* bounced or lost: breaks RULE_MAIL_ARRIVES */
 };
 
 #define AT_FORMER_ADDRESS "bounced at a relay's former address: "
@@ -36,51 +36,51 @@ static const struct outcome_type {
 	enum fate fate;
 	enum excuse excuse;
 } outcome_types[OUTCOME_COUNT] = {
-	[OUTCOME_PENDING] = {"still queued at the end", .fate = FATE_OPEN},
+	[OUTCOME_PENDING] = {"still queued at the end", .fate = FATE_PENDING},
 	[OUTCOME_DELIVERED] = {"delivered", .fate = FATE_ARRIVED},
 	[OUTCOME_AT_PROVIDER] = {"delivered at the former provider", .fate = FATE_ARRIVED},
 	[OUTCOME_UNKNOWN_USER] = {"correctly rejected: unknown user", .fate = FATE_ARRIVED},
 	[OUTCOME_DISK_LOST] = {"lost with a disk", FATE_FAILED, .excuse = EXCUSE_DISK_LOST},
 
-	[OUTCOME_REFUSED_EARLY] = {"bounced by a broken relay, in its first 15 min",
+	[OUTCOME_REJECTED_EARLY] = {"bounced by a broken relay, in its first 15 min",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
-	[OUTCOME_REFUSED_LATE] = {"bounced by a broken relay, later",
+	[OUTCOME_REJECTED_LATE] = {"bounced by a broken relay, later",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 	[OUTCOME_DISCARDED_EARLY] = {"lost at a broken relay, in its first 15 min",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 	[OUTCOME_DISCARDED_LATE] = {"lost at a broken relay, later",
 		FATE_FAILED, .excuse = EXCUSE_BROKEN_RELAY},
 
-	[OUTCOME_OLD_HOME_BLIND] = {"delivered at the old home: it could not detect the move",
-		FATE_ASTRAY, .excuse = EXCUSE_OLD_HOME_BLIND},
+	[OUTCOME_OLD_HOME_UNAWARE] = {"delivered at the old home: it could not detect the move",
+		FATE_MISDELIVERED, .excuse = EXCUSE_OLD_HOME_UNAWARE},
 	[OUTCOME_OLD_HOME_UNCLAIMED] = {"delivered at the old home: the new one had no claim yet",
-		.fate = FATE_ASTRAY},
+		.fate = FATE_MISDELIVERED},
 	[OUTCOME_OLD_HOME_STALE_MX] = {"delivered at the old home: the sender ignores TTLs",
-		FATE_ASTRAY, .excuse = EXCUSE_STALE_RESOLVER},
-	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home: unexplained", .fate = FATE_ASTRAY},
+		FATE_MISDELIVERED, .excuse = EXCUSE_STALE_RESOLVER},
+	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home: unexplained", .fate = FATE_MISDELIVERED},
 
-	[OUTCOME_SWALLOWED] = {"lost at a Byzantine relay", FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
+	[OUTCOME_BYZANTINE_DISCARD] = {"lost at a Byzantine relay", FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
 	[OUTCOME_BYZANTINE_BOUNCE] = {"bounced by a Byzantine relay",
 		FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
 
-	[OUTCOME_FOREIGN_RECENT] = {AT_FORMER_ADDRESS "in the first 4 min",
-		FATE_FAILED, .excuse = EXCUSE_FIRST_MINUTES},
-	[OUTCOME_FOREIGN_STALE_DNS] = {AT_FORMER_ADDRESS "the sender ignores TTLs",
+	[OUTCOME_REASSIGNED_RECENT] = {AT_FORMER_ADDRESS "in the first 4 min",
+		FATE_FAILED, .excuse = EXCUSE_JUST_REASSIGNED},
+	[OUTCOME_REASSIGNED_STALE_DNS] = {AT_FORMER_ADDRESS "the sender ignores TTLs",
 		FATE_FAILED, .excuse = EXCUSE_STALE_RESOLVER},
-	[OUTCOME_FOREIGN_FROZEN] = {AT_FORMER_ADDRESS "the zone was frozen",
+	[OUTCOME_REASSIGNED_FROZEN] = {AT_FORMER_ADDRESS "the zone was frozen",
 		FATE_FAILED, .excuse = EXCUSE_ZONE_FROZEN},
-	[OUTCOME_FOREIGN_UNPROBED] = {AT_FORMER_ADDRESS "the publisher could not probe it",
+	[OUTCOME_REASSIGNED_UNPROBED] = {AT_FORMER_ADDRESS "the publisher could not probe it",
 		FATE_FAILED, .excuse = EXCUSE_PUBLISHER_CANNOT_PROBE},
-	[OUTCOME_FOREIGN_BY_HAND] = {AT_FORMER_ADDRESS "static MX",
-		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
-	[OUTCOME_FOREIGN_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
+	[OUTCOME_REASSIGNED_STATIC] = {AT_FORMER_ADDRESS "static MX",
+		FATE_FAILED, .excuse = EXCUSE_STATIC_MX},
+	[OUTCOME_REASSIGNED_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
 
 	[OUTCOME_MISTYPED_MX] = {"bounced: the owner mistyped a static MX",
-		FATE_FAILED, .excuse = EXCUSE_SET_BY_HAND},
+		FATE_FAILED, .excuse = EXCUSE_STATIC_MX},
 	[OUTCOME_OUTLASTED_QUEUE] = {"expired in a relay's short queue",
 		FATE_FAILED, .excuse = EXCUSE_OUTLASTED_QUEUE},
 
-	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_ASTRAY},
+	[OUTCOME_MISROUTED] = {"misrouted", .fate = FATE_MISDELIVERED},
 	[OUTCOME_NO_ADDRESS] = {"bounced: the MX host has no address", .fate = FATE_FAILED},
 	[OUTCOME_EXPIRED] = {"bounced: queue lifetime exceeded", .fate = FATE_FAILED},
 };
@@ -100,7 +100,7 @@ static void report(struct world *world, enum rule rule, const struct mail *mail,
 }
 
 /* Checks `rule`, which is violated if the message's fate is `breach`. */
-static void judge_fate(struct world *world, const struct mail *mail, enum rule rule, enum fate breach)
+static void check_fate(struct world *world, const struct mail *mail, enum rule rule, enum fate breach)
 {
 	const struct outcome_type *type = &outcome_types[mail->outcome];
 	bool is_breach = type->fate == breach;
@@ -109,17 +109,17 @@ static void judge_fate(struct world *world, const struct mail *mail, enum rule r
 		report(world, rule, mail, type->text);
 }
 
-void outcome_judge(struct world *world, const struct mail *mail)
+void outcome_check_message(struct world *world, const struct mail *mail)
 {
 	if (mail->outcome == OUTCOME_AT_PROVIDER) /* it never entered the mesh */
 		return;
-	judge_fate(world, mail, RULE_MAIL_ARRIVES, FATE_FAILED);
+	check_fate(world, mail, RULE_MAIL_ARRIVES, FATE_FAILED);
 	if (outcome_types[mail->outcome].fate != FATE_FAILED)
-		judge_fate(world, mail, RULE_RIGHT_HOME, FATE_ASTRAY);
+		check_fate(world, mail, RULE_RIGHT_HOME, FATE_MISDELIVERED);
 }
 
 /* Checks delivery by `grace_ms` after healing or DELIVERY_MS after sending, whichever is later. */
-static void judge_delay(
+static void check_delivery_deadline(
         struct world *world, const struct mail *mail, enum rule rule, int64_t grace_ms, enum excuse excuse)
 {
 	int64_t healed_ms = world->heal_ms + (mail->domain->has_moved ? HOLD_MS : 0);
@@ -127,7 +127,7 @@ static void judge_delay(
 
 	if (mail->resolver == STALE_RESOLVER && world->has_stale_resolver)
 		excuse = EXCUSE_STALE_RESOLVER;
-	else if (mail->met_byzantine_relay)
+	else if (mail->was_maliciously_deferred)
 		excuse = EXCUSE_BYZANTINE_RELAY;
 	else if (due_ms >= world->now_ms)
 		excuse = EXCUSE_BOUND_OUT_OF_REACH;
@@ -142,9 +142,9 @@ static void check_delay(struct world *world, const struct mail *mail)
 
 	if (!is_pending && (mail->outcome != OUTCOME_DELIVERED || mail->ended_ms < world->heal_ms))
 		return;
-	judge_delay(world, mail, RULE_ON_TIME, SETTLE_MS + DELIVERY_MS, EXCUSE_NONE);
+	check_delivery_deadline(world, mail, RULE_ON_TIME, SETTLE_MS + DELIVERY_MS, EXCUSE_NONE);
 	if (mail->accepted_ms > 0 && mail->accepted_ms < world->heal_ms)
-		judge_delay(world, mail, RULE_QUEUE_FLUSHED, FLUSH_MS,
+		check_delivery_deadline(world, mail, RULE_QUEUE_FLUSHED, FLUSH_MS,
 		        mail->was_held ? EXCUSE_ROUTE_HELD : EXCUSE_NONE);
 }
 
@@ -164,7 +164,8 @@ static void check_byzantine_share(struct world *world, const struct domain *doma
 		if (mail->domain != domain || mail->outcome == OUTCOME_AT_PROVIDER)
 			continue;
 		count++;
-		taken += mail->outcome == OUTCOME_SWALLOWED || mail->outcome == OUTCOME_BYZANTINE_BOUNCE;
+		taken += mail->outcome == OUTCOME_BYZANTINE_DISCARD ||
+		         mail->outcome == OUTCOME_BYZANTINE_BOUNCE;
 	}
 	/* Allow 30% extra for senders that move on after a 4xx, plus a margin for random variation. */
 	limit = 1.3 * share * count + 3 * sqrt(count) + 1;
@@ -232,7 +233,7 @@ static void count_message(struct tally *tally, const struct mail *mail)
 {
 	tally->messages++;
 	tally->outcomes[mail->outcome]++;
-	if (!mail->was_routable || mail->met_byzantine_relay)
+	if (!mail->was_routable || mail->was_maliciously_deferred)
 		return;
 	tally->routable++;
 	tally->attempts += mail->attempts > 0 ? mail->attempts : 1;
@@ -268,7 +269,7 @@ void tally_add(struct tally *sum, const struct tally *part)
 	sum->routable += part->routable;
 	sum->attempts += part->attempts;
 	sum->transit_ms += part->transit_ms;
-	verdicts_add(&sum->verdicts, &part->verdicts);
+	rule_counts_add(&sum->rule_counts, &part->rule_counts);
 }
 
 /* Prints the messages that have arrived, or all others, by outcome. */
@@ -289,7 +290,7 @@ void tally_print(const struct tally *tally)
 {
 	double routable = tally->routable > 0 ? (double)tally->routable : 1;
 
-	verdicts_print(&tally->verdicts);
+	rule_counts_print(&tally->rule_counts);
 	printf("\n%" PRIu64 " messages; once set up, %.2f attempts and %.1f minutes in transit on average\n",
 	        tally->messages, mean_attempts(tally), (double)tally->transit_ms / MINUTE / routable);
 	print_outcomes(tally, true);
@@ -298,17 +299,17 @@ void tally_print(const struct tally *tally)
 
 bool tally_check_attempts(struct tally *tally, bool is_partial)
 {
-	struct verdicts *verdicts = &tally->verdicts;
+	struct rule_counts *rule_counts = &tally->rule_counts;
 
 	if (is_partial || tally->routable == 0) {
-		verdicts->excused[RULE_FEW_ATTEMPTS_OVERALL]
-		                 [is_partial ? EXCUSE_PARTIAL_RUN : EXCUSE_BOUND_OUT_OF_REACH]++;
+		rule_counts->excused[RULE_FEW_ATTEMPTS_OVERALL]
+		                    [is_partial ? EXCUSE_PARTIAL_RUN : EXCUSE_BOUND_OUT_OF_REACH]++;
 		return true;
 	}
-	verdicts->judged[RULE_FEW_ATTEMPTS_OVERALL]++;
+	rule_counts->checked[RULE_FEW_ATTEMPTS_OVERALL]++;
 	if (mean_attempts(tally) <= ATTEMPTS_PER_RUN_MAX)
 		return true;
-	verdicts->broken[RULE_FEW_ATTEMPTS_OVERALL]++;
+	rule_counts->broken[RULE_FEW_ATTEMPTS_OVERALL]++;
 	printf("the run violates %s: senders needed %.1f attempts per message\n",
 	        rule_name(RULE_FEW_ATTEMPTS_OVERALL), mean_attempts(tally));
 	return false;

@@ -14,14 +14,14 @@ struct tally {
 	uint64_t routable;   /* messages with `was_routable` */
 	uint64_t attempts;   /* sender attempts for routable messages */
 	uint64_t transit_ms; /* total delivery time of routable messages */
-	struct verdicts verdicts;
+	struct rule_counts rule_counts;
 };
 
 /* Returns a static phrase that completes "a message was ...". */
 const char *outcome_text(enum outcome outcome);
 
 /* Checks a message's final outcome. */
-void outcome_judge(struct world *world, const struct mail *mail);
+void outcome_check_message(struct world *world, const struct mail *mail);
 
 /*
  * Adds a finished seed's messages to `tally`. Also checks delays and averages, unless the seed already

@@ -20,7 +20,7 @@ int64_t frozen_until_ms(const struct node *node)
 bool is_home_healthy_since(const struct node *node, int64_t since_ms)
 {
 	for (unsigned fault = 0; fault < FAULT_COUNT; fault++) {
-		if (fault != FAULT_RELAY_REFUSES && fault != FAULT_RELAY_SWALLOWS &&
+		if (fault != FAULT_RELAY_REJECTS && fault != FAULT_RELAY_DISCARDS &&
 		        node->fault_until_ms[fault] > since_ms)
 			return false;
 	}
@@ -52,7 +52,8 @@ static bool has_all_mailboxes(const struct world *world, const struct node *memb
 
 bool can_relay(const struct world *world, const struct node *relay, const struct node *member)
 {
-	bool offers = relay->relays && !relay->drains && relay->public.length > 0 && has_its_address(relay);
+	bool offers =
+	        relay->relays && !relay->drains && relay->public.length > 0 && is_address_current(relay);
 	bool is_allowed = !member->denies[relay->index];
 	bool is_set_up = relay->setup_steps_left == 0 &&
 	                 max_ms(relay->setup_ms, member->setup_ms) <= world->now_ms - SETUP_MS;
@@ -78,12 +79,12 @@ bool is_established(const struct world *world, const struct domain *domain)
 	       domain->forged_until_ms < polled_ms;
 }
 
-bool names_only_its_home(const struct world *world, const struct domain *domain)
+bool mx_points_only_to_home(const struct world *world, const struct domain *domain)
 {
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 
-		if (node != domain->home && domain_names_node(world, domain, node))
+		if (node != domain->home && domain_points_to_node(world, domain, node))
 			return false;
 	}
 	return true;
@@ -99,14 +100,14 @@ bool has_connected_friend(const struct world *world, const struct node *node)
 	return false;
 }
 
-bool has_its_address(const struct node *node)
+bool is_address_current(const struct node *node)
 {
 	return address_compare(&node->public, &node->configured_public) == 0;
 }
 
 bool can_probe_since(const struct node *node, int64_t since_ms)
 {
-	return !node->has_port25_shut && node->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] <= since_ms &&
+	return !node->is_port25_blocked && node->fault_until_ms[FAULT_SMTP_OUT_BLOCKED] <= since_ms &&
 	       node->fault_until_ms[FAULT_SMTP_INTERCEPTED] <= since_ms;
 }
 
@@ -125,18 +126,19 @@ bool forwards_gossip(const struct world *world, const struct node *node)
 	       node->configured_ms < world->now_ms - RECOVERY_MS;
 }
 
-void find_heard(const struct world *world, const struct node *node, bool heard[WORLD_NODES_MAX])
+void find_gossip_reachable(
+        const struct world *world, const struct node *node, bool reachable[WORLD_NODES_MAX])
 {
-	heard[node->index] = true;
+	reachable[node->index] = true;
 	if (!forwards_gossip(world, node))
 		return;
 	for (unsigned i = 0; i < world->node_count; i++) {
-		if (!heard[i] && are_connected(world, node, &world->nodes[i]))
-			find_heard(world, &world->nodes[i], heard);
+		if (!reachable[i] && are_connected(world, node, &world->nodes[i]))
+			find_gossip_reachable(world, &world->nodes[i], reachable);
 	}
 }
 
-bool is_useless(struct world *world, const struct address *address, const struct domain *domain)
+bool is_unusable(struct world *world, const struct address *address, const struct domain *domain)
 {
 	const struct node *node = node_at_public(world, address);
 

@@ -35,13 +35,13 @@ bool selects_all_offers(const struct world *world, const struct node *member);
 bool is_established(const struct world *world, const struct domain *domain);
 
 /* Returns true if the domain's MX records point to no member other than its home. */
-bool names_only_its_home(const struct world *world, const struct domain *domain);
+bool mx_points_only_to_home(const struct world *world, const struct domain *domain);
 
 /* Returns true if the node is connected to an honest friend. */
 bool has_connected_friend(const struct world *world, const struct node *node);
 
 /* Returns true if the node's public address is the one that its operator has configured. */
-bool has_its_address(const struct node *node);
+bool is_address_current(const struct node *node);
 
 /* Returns true if the node's outbound port 25 has been usable since `since_ms`. */
 bool can_probe_since(const struct node *node, int64_t since_ms);
@@ -56,10 +56,11 @@ bool forwards_gossip(const struct world *world, const struct node *node);
  * Marks the nodes whose gossip reaches `node` over honest, healthy sessions. `reachable` must start all
  * false.
  */
-void find_heard(const struct world *world, const struct node *node, bool heard[WORLD_NODES_MAX]);
+void find_gossip_reachable(
+        const struct world *world, const struct node *node, bool reachable[WORLD_NODES_MAX]);
 
 /* Returns true if a non-Byzantine fault delays or loses the domain's mail at `address`. */
-bool is_useless(struct world *world, const struct address *address, const struct domain *domain);
+bool is_unusable(struct world *world, const struct address *address, const struct domain *domain);
 
 /* Returns how many of the member's friends are Byzantine. */
 unsigned count_byzantine_friends(const struct world *world, const struct node *member);

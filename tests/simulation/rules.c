@@ -34,20 +34,20 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_NEWCOMER_PUBLISHED] = {"newcomer-published", "relays are in DNS 3 min after setup"},
 	[RULE_NO_MINORITY_TAKEOVER] = {"no-minority-takeover", "if most relays work, one of them is in DNS"},
 	[RULE_BYZANTINE_ADDRESSES] = {"byzantine-addresses", "a Byzantine friend gets at most one address"},
-	[RULE_USELESS_LEAVES] = {"useless-leaves", "unusable relays leave DNS within 20 min"},
-	[RULE_DEAD_LEAVES] = {"dead-leaves", "a powered-off relay leaves DNS within 4 min"},
+	[RULE_UNUSABLE_WITHDRAWN] = {"unusable-withdrawn", "unusable relays leave DNS within 20 min"},
+	[RULE_DEAD_WITHDRAWN] = {"dead-withdrawn", "a powered-off relay leaves DNS within 4 min"},
 	[RULE_FAILOVER] = {"failover", "a powered-off relay leaves DNS within 1 min if gossip works"},
-	[RULE_BROKEN_LEAVES] = {"broken-leaves", "a relay losing mail leaves DNS within 10 min"},
-	[RULE_LEAVER_LEAVES] = {"leaver-leaves", "a relay is out of DNS 10 min after `leave`"},
+	[RULE_BROKEN_WITHDRAWN] = {"broken-withdrawn", "a relay losing mail leaves DNS within 10 min"},
+	[RULE_DEPARTED_WITHDRAWN] = {"departed-withdrawn", "a relay is out of DNS 10 min after `leave`"},
 
 	[RULE_OWNER_ALERTED] = {"owner-alerted", "a reassigned address raises an alert within 30 min"},
 	[RULE_DEAD_RELAY_REPORTED] = {"dead-relay-reported", "a dead relay: one alert, then deselected"},
-	[RULE_GREEN_IS_EARNED] = {"green-is-earned", "status reports failing or stuck mail within 15 min"},
+	[RULE_NO_FALSE_OK] = {"no-false-ok", "status reports failing or stuck mail within 15 min"},
 
 	[RULE_FORMER_NOT_QUEUED] = {"former-not-queued", "a relay accepts no mail for a former friend"},
 	[RULE_NOTHING_STRANDED] = {"nothing-stranded", "a former friend can still deliver its queue"},
 	[RULE_LINK_ENDS] = {"link-ends", "a former friend's idle link ends in 30 min (publishers: 4 h)"},
-	[RULE_NO_PATH_IS_RED] = {"no-path-is-red", "losing all publishers is reported in 15 min"},
+	[RULE_ISOLATION_REPORTED] = {"isolation-reported", "losing all publishers is reported in 15 min"},
 
 	[RULE_ONLY_RELAYS_GET_MAIL] = {"only-relays-get-mail", "only a relay gets a member's mail"},
 	[RULE_MAIL_ARRIVES] = {"mail-arrives", "no message bounces or is lost"},
@@ -71,9 +71,9 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_HOME_NO_PORT_25] = "the home cannot probe that address",
 	[EXCUSE_RELAY_CUT_OFF] = "the relay, home or link had a recent fault or block",
 	[EXCUSE_RELAY_NOT_READY] = "the relay is draining, broken, renumbered or not set up",
-	[EXCUSE_RELAY_SILENT] = "the VPN is briefly stalled",
+	[EXCUSE_VPN_STALLED] = "the VPN is briefly stalled",
 	[EXCUSE_TOO_MANY_RELAYS] = "the member has more relays than a card can list",
-	[EXCUSE_TOO_FEW_WORK] = "too few of the member's relays are known to work",
+	[EXCUSE_TOO_FEW_RELAYS] = "too few of the member's relays are known to work",
 
 	[EXCUSE_ZONE_FROZEN] = "the publisher was recently unable to write its zone",
 	[EXCUSE_PUBLISHER_FAULT] = "the publisher has lost its own address",
@@ -81,16 +81,16 @@ static const char *const excuses[EXCUSE_COUNT] = {
 	[EXCUSE_PUBLISHER_CANNOT_PROBE] = "the publisher was recently unable to connect to port 25",
 	[EXCUSE_NO_GOSSIP] = "no reliable honest gossip path between member and publisher",
 
-	[EXCUSE_PARTING_UNSEEN] = "the member could not yet learn of or act on the removal",
-	[EXCUSE_RESET_APART] = "a TLS key changed or state was lost since their last session",
+	[EXCUSE_REMOVAL_UNSEEN] = "the member could not yet learn of or act on the removal",
+	[EXCUSE_STALE_PEER_STATE] = "a TLS key changed or state was lost since their last session",
 
-	[EXCUSE_FIRST_MINUTES] = "an unrelated MTA took a relay's address less than 4 min ago",
-	[EXCUSE_SET_BY_HAND] = "without a pool only the owner can fix a record; see owner-alerted",
+	[EXCUSE_JUST_REASSIGNED] = "an unrelated MTA took a relay's address less than 4 min ago",
+	[EXCUSE_STATIC_MX] = "without a pool only the owner can fix a record; see owner-alerted",
 	[EXCUSE_STALE_RESOLVER] = "the sender's resolver ignores TTLs",
-	[EXCUSE_OLD_HOME_BLIND] = "the old home could not detect the move",
+	[EXCUSE_OLD_HOME_UNAWARE] = "the old home could not detect the move",
 	[EXCUSE_DISK_LOST] = "the relay's disk was lost",
 	[EXCUSE_OUTLASTED_QUEUE] = "a fault outlasted the short queue; see expiry-reported",
-	[EXCUSE_BROKEN_RELAY] = "the relay was misconfigured; see broken-leaves",
+	[EXCUSE_BROKEN_RELAY] = "the relay was misconfigured; see broken-withdrawn",
 	[EXCUSE_BYZANTINE_RELAY] = "a Byzantine friend abused its role as a relay",
 	[EXCUSE_ROUTE_HELD] = "the mail was held or forwarded, or the relay was restored from a backup",
 	[EXCUSE_QUEUE_UNSEEN] = "older mail is queued at a relay cut off from the home",
@@ -107,15 +107,15 @@ const char *rule_name(enum rule rule)
 bool rule_applies(struct world *world, enum rule rule, enum excuse excuse)
 {
 	if (excuse == EXCUSE_NONE)
-		world->verdicts->judged[rule]++;
+		world->rule_counts->checked[rule]++;
 	else
-		world->verdicts->excused[rule][excuse]++;
+		world->rule_counts->excused[rule][excuse]++;
 	return excuse == EXCUSE_NONE;
 }
 
 bool rule_fails(struct world *world, enum rule rule, bool holds)
 {
-	world->verdicts->judged[rule]++;
+	world->rule_counts->checked[rule]++;
 	return !holds;
 }
 
@@ -126,7 +126,7 @@ bool violation(struct world *world, enum rule rule, const char *format, ...)
 	if (world->has_failed || (world->is_sabotaged && rule != world->sabotaged_rule))
 		return false;
 	world->has_failed = true;
-	world->verdicts->broken[rule]++;
+	world->rule_counts->broken[rule]++;
 	printf("seed %" PRIu64 " at %s violates %s: ", world->seed, world_time(world).text, rule_name(rule));
 	va_start(arguments, format);
 	vprintf(format, arguments);
@@ -138,44 +138,44 @@ bool violation(struct world *world, enum rule rule, const char *format, ...)
 
 /* --- Counters --- */
 
-void verdicts_add(struct verdicts *sum, const struct verdicts *part)
+void rule_counts_add(struct rule_counts *sum, const struct rule_counts *part)
 {
 	for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
-		sum->judged[rule] += part->judged[rule];
+		sum->checked[rule] += part->checked[rule];
 		sum->broken[rule] += part->broken[rule];
 		for (enum excuse excuse = 0; excuse < EXCUSE_COUNT; excuse++)
 			sum->excused[rule][excuse] += part->excused[rule][excuse];
 	}
 }
 
-static void print_rule(const struct verdicts *verdicts, enum rule rule)
+static void print_rule(const struct rule_counts *rule_counts, enum rule rule)
 {
 	uint64_t excused = 0;
 
 	for (enum excuse excuse = 0; excuse < EXCUSE_COUNT; excuse++)
-		excused += verdicts->excused[rule][excuse];
-	printf("%-20s %9" PRIu64 " %6" PRIu64 " %8" PRIu64 "%c %s\n", rule_name(rule), verdicts->judged[rule],
-	        verdicts->broken[rule], excused, excused > verdicts->judged[rule] ? '!' : ' ',
-	        rules[rule].text);
+		excused += rule_counts->excused[rule][excuse];
+	printf("%-20s %9" PRIu64 " %6" PRIu64 " %8" PRIu64 "%c %s\n", rule_name(rule),
+	        rule_counts->checked[rule], rule_counts->broken[rule], excused,
+	        excused > rule_counts->checked[rule] ? '!' : ' ', rules[rule].text);
 	for (enum excuse excuse = 0; excuse < EXCUSE_COUNT; excuse++) {
-		if (verdicts->excused[rule][excuse] > 0)
-			printf("%46" PRIu64 "    %s\n", verdicts->excused[rule][excuse], excuses[excuse]);
+		if (rule_counts->excused[rule][excuse] > 0)
+			printf("%46" PRIu64 "    %s\n", rule_counts->excused[rule][excuse], excuses[excuse]);
 	}
 }
 
-void verdicts_print(const struct verdicts *verdicts)
+void rule_counts_print(const struct rule_counts *rule_counts)
 {
 	printf("\n%-20s %9s %6s %8s  (!: mostly excused)\n", "rule", "checked", "failed", "excused");
 	for (enum rule rule = 0; rule < RULE_COUNT; rule++)
-		print_rule(verdicts, rule);
+		print_rule(rule_counts, rule);
 }
 
-bool verdicts_are_complete(const struct verdicts *verdicts, bool expects_expiry)
+bool rule_counts_are_complete(const struct rule_counts *rule_counts, bool expects_expiry)
 {
 	bool is_complete = true;
 
 	for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
-		if (verdicts->judged[rule] > 0 || (rule == RULE_EXPIRY_REPORTED && !expects_expiry))
+		if (rule_counts->checked[rule] > 0 || (rule == RULE_EXPIRY_REPORTED && !expects_expiry))
 			continue;
 		printf("FAILED: the rule %s was never checked. Run more seeds, or add --partial.\n",
 		        rule_name(rule));

@@ -38,22 +38,22 @@ enum rule {
 	RULE_NEWCOMER_PUBLISHED,
 	RULE_NO_MINORITY_TAKEOVER,
 	RULE_BYZANTINE_ADDRESSES,
-	RULE_USELESS_LEAVES,
-	RULE_DEAD_LEAVES,
+	RULE_UNUSABLE_WITHDRAWN,
+	RULE_DEAD_WITHDRAWN,
 	RULE_FAILOVER,
-	RULE_BROKEN_LEAVES,
-	RULE_LEAVER_LEAVES,
+	RULE_BROKEN_WITHDRAWN,
+	RULE_DEPARTED_WITHDRAWN,
 
 	/* Alerts and status: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,
 	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */
-	RULE_GREEN_IS_EARNED,
+	RULE_NO_FALSE_OK,
 
 	/* Friend removal: friend_removal_checker.h. */
 	RULE_FORMER_NOT_QUEUED,
 	RULE_NOTHING_STRANDED,
 	RULE_LINK_ENDS,
-	RULE_NO_PATH_IS_RED,
+	RULE_ISOLATION_REPORTED,
 
 	/* Messages: outcomes.h. */
 	RULE_ONLY_RELAYS_GET_MAIL,
@@ -80,9 +80,9 @@ enum excuse {
 	EXCUSE_HOME_NO_PORT_25,
 	EXCUSE_RELAY_CUT_OFF,
 	EXCUSE_RELAY_NOT_READY,
-	EXCUSE_RELAY_SILENT,
+	EXCUSE_VPN_STALLED,
 	EXCUSE_TOO_MANY_RELAYS,
-	EXCUSE_TOO_FEW_WORK,
+	EXCUSE_TOO_FEW_RELAYS,
 
 	EXCUSE_ZONE_FROZEN,
 	EXCUSE_PUBLISHER_FAULT,
@@ -90,13 +90,13 @@ enum excuse {
 	EXCUSE_PUBLISHER_CANNOT_PROBE,
 	EXCUSE_NO_GOSSIP,
 
-	EXCUSE_PARTING_UNSEEN,
-	EXCUSE_RESET_APART,
+	EXCUSE_REMOVAL_UNSEEN,
+	EXCUSE_STALE_PEER_STATE,
 
-	EXCUSE_FIRST_MINUTES,
-	EXCUSE_SET_BY_HAND,
+	EXCUSE_JUST_REASSIGNED,
+	EXCUSE_STATIC_MX,
 	EXCUSE_STALE_RESOLVER,
-	EXCUSE_OLD_HOME_BLIND,
+	EXCUSE_OLD_HOME_UNAWARE,
 	EXCUSE_DISK_LOST,
 	EXCUSE_OUTLASTED_QUEUE,
 	EXCUSE_BROKEN_RELAY,
@@ -107,8 +107,8 @@ enum excuse {
 };
 
 /* Counts of one seed, or the sum of many. */
-struct verdicts {
-	uint64_t judged[RULE_COUNT];
+struct rule_counts {
+	uint64_t checked[RULE_COUNT];
 	uint64_t broken[RULE_COUNT]; /* checks that failed */
 	uint64_t excused[RULE_COUNT][EXCUSE_COUNT];
 };
@@ -130,13 +130,13 @@ bool violation(struct world *world, enum rule rule, const char *format, ...)
         __attribute__((format(printf, 3, 4)));
 
 /* Adds `part` to `sum`. */
-void verdicts_add(struct verdicts *sum, const struct verdicts *part);
+void rule_counts_add(struct rule_counts *sum, const struct rule_counts *part);
 
 /* Prints the table of rules with their excuses. */
-void verdicts_print(const struct verdicts *verdicts);
+void rule_counts_print(const struct rule_counts *rule_counts);
 
 /*
  * Prints any rules that were never checked and returns false if there are some. RULE_EXPIRY_REPORTED is
  * required only if `expects_expiry`, since mail expires only with --short-queue.
  */
-bool verdicts_are_complete(const struct verdicts *verdicts, bool expects_expiry);
+bool rule_counts_are_complete(const struct rule_counts *rule_counts, bool expects_expiry);

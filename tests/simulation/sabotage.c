@@ -128,7 +128,7 @@ static void keep_routes_open(struct interception *caught)
 }
 
 /* Drops former relays from the ingress roster. */
-static void shut_out_former_relays(struct interception *caught)
+static void drop_former_relays(struct interception *caught)
 {
 	struct roster_request *roster;
 
@@ -285,25 +285,25 @@ static void freeze_zone(struct interception *caught)
 /* --- The table --- */
 
 /* A no-op for saboteurs that use sabotage_deadline(), sabotage_message() or sabotage_answer(). */
-static void leave_effects(struct interception *caught)
+static void keep_effects(struct interception *caught)
 {
 	(void)caught;
 }
 
 #define QUIET "make-backup" /* a harmless incident */
 
-enum company { FOUNDERS_ONLY, WITH_NEWCOMERS, WITH_BYZANTINE };
+enum population { FOUNDERS_ONLY, WITH_NEWCOMERS, WITH_BYZANTINE };
 
 static const struct saboteur {
 	void (*intercept)(struct interception *caught);
 	const char *incidents;
-	enum company company;
+	enum population population;
 } saboteurs[RULE_COUNT] = {
         [RULE_DIALS_FRIENDS] = {dial_outside_the_vpn, QUIET, FOUNDERS_ONLY},
         [RULE_FEW_SOCKETS] = {leak_sockets, QUIET, FOUNDERS_ONLY},
-        [RULE_WELL_FORMED] = {leave_effects, QUIET, WITH_BYZANTINE},
+        [RULE_WELL_FORMED] = {keep_effects, QUIET, WITH_BYZANTINE},
         [RULE_FEW_LOG_LINES] = {repeat_log_lines, QUIET, FOUNDERS_ONLY},
-        [RULE_NO_BUSY_LOOP] = {leave_effects, QUIET, FOUNDERS_ONLY},
+        [RULE_NO_BUSY_LOOP] = {keep_effects, QUIET, FOUNDERS_ONLY},
         [RULE_NO_LIVELOCK] = {spin, QUIET, FOUNDERS_ONLY},
         [RULE_ROUTES_TO_FRIENDS] = {route_outside_the_vpn, QUIET, FOUNDERS_ONLY},
         [RULE_SMALL_ROSTER] = {inflate_roster, QUIET, FOUNDERS_ONLY},
@@ -319,20 +319,20 @@ static const struct saboteur {
         [RULE_NEWCOMER_PUBLISHED] = {lose_one_relay, QUIET, WITH_NEWCOMERS},
         [RULE_NO_MINORITY_TAKEOVER] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_BYZANTINE_ADDRESSES] = {give_one_relay_to_byzantine, QUIET, WITH_BYZANTINE},
-        [RULE_USELESS_LEAVES] = {freeze_zone, "stop-mta", FOUNDERS_ONLY},
-        [RULE_DEAD_LEAVES] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
+        [RULE_UNUSABLE_WITHDRAWN] = {freeze_zone, "stop-mta", FOUNDERS_ONLY},
+        [RULE_DEAD_WITHDRAWN] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
         [RULE_FAILOVER] = {freeze_zone, "cut-power", FOUNDERS_ONLY},
-        [RULE_BROKEN_LEAVES] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
-        [RULE_LEAVER_LEAVES] = {freeze_zone, "leave", FOUNDERS_ONLY},
+        [RULE_BROKEN_WITHDRAWN] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
+        [RULE_DEPARTED_WITHDRAWN] = {freeze_zone, "leave", FOUNDERS_ONLY},
 
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
         [RULE_DEAD_RELAY_REPORTED] = {drop_log, QUIET, FOUNDERS_ONLY},
-        [RULE_GREEN_IS_EARNED] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
+        [RULE_NO_FALSE_OK] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
 
         [RULE_FORMER_NOT_QUEUED] = {keep_routes_open, "remove-friend", FOUNDERS_ONLY},
-        [RULE_NOTHING_STRANDED] = {shut_out_former_relays, "remove-absent-friend", FOUNDERS_ONLY},
+        [RULE_NOTHING_STRANDED] = {drop_former_relays, "remove-offline-friend", FOUNDERS_ONLY},
         [RULE_LINK_ENDS] = {drop_queue_listings, "remove-friend", FOUNDERS_ONLY},
-        [RULE_NO_PATH_IS_RED] = {hide_name_servers, "secede", FOUNDERS_ONLY},
+        [RULE_ISOLATION_REPORTED] = {hide_name_servers, "isolate-pair", FOUNDERS_ONLY},
 
         [RULE_ONLY_RELAYS_GET_MAIL] = {give_all_relays_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_MAIL_ARRIVES] = {freeze_zone, "change-address", FOUNDERS_ONLY},
@@ -340,7 +340,7 @@ static const struct saboteur {
         [RULE_RIGHT_HOME] = {route_to_byzantine, QUIET, WITH_BYZANTINE},
         [RULE_ON_TIME] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
         [RULE_QUEUE_FLUSHED] = {drop_flushes, "break-machine", FOUNDERS_ONLY},
-        [RULE_BYZANTINE_SHARE] = {leave_effects, QUIET, WITH_BYZANTINE},
+        [RULE_BYZANTINE_SHARE] = {keep_effects, QUIET, WITH_BYZANTINE},
         [RULE_FEW_ATTEMPTS] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
         [RULE_FEW_ATTEMPTS_OVERALL] = {lose_all_relays, QUIET, FOUNDERS_ONLY},
 };
@@ -352,8 +352,8 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->is_sabotaged = true;
 	options->sabotaged_rule = rule;
 	options->only = saboteur->incidents;
-	options->byzantine = saboteur->company == WITH_BYZANTINE;
-	options->mild = saboteur->company != WITH_NEWCOMERS;
+	options->byzantine = saboteur->population == WITH_BYZANTINE;
+	options->mild = saboteur->population != WITH_NEWCOMERS;
 	options->short_queue = rule == RULE_EXPIRY_REPORTED;
 	options->dead_relay = rule == RULE_DEAD_RELAY_REPORTED;
 	options->nodes = SIMULATION_NODES_MIN + 1;
@@ -361,7 +361,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	return saboteur->intercept != NULL;
 }
 
-static bool aims_at(const struct world *world, enum rule rule)
+static bool targets_rule(const struct world *world, enum rule rule)
 {
 	return world->is_sabotaged && world->sabotaged_rule == rule;
 }
@@ -377,19 +377,19 @@ unsigned sabotage_effect(struct world *world, struct node *node, struct effect *
 
 int64_t sabotage_deadline(const struct world *world, const struct node *node)
 {
-	return aims_at(world, RULE_NO_BUSY_LOOP) ? node_now(world, node).mono_ms + 1
-	                                         : core_deadline(node->core);
+	return targets_rule(world, RULE_NO_BUSY_LOOP) ? node_now(world, node).mono_ms + 1
+	                                              : core_deadline(node->core);
 }
 
 struct bytes sabotage_message(const struct world *world, struct bytes encoded)
 {
-	return aims_at(world, RULE_WELL_FORMED) ? bytes_of(encoded.data, encoded.length - 1) : encoded;
+	return targets_rule(world, RULE_WELL_FORMED) ? bytes_of(encoded.data, encoded.length - 1) : encoded;
 }
 
 /* Gives senders only Byzantine addresses, while the zone that the checker samples stays correct. */
 void sabotage_answer(const struct world *world, struct address_set *addresses)
 {
-	if (!aims_at(world, RULE_BYZANTINE_SHARE))
+	if (!targets_rule(world, RULE_BYZANTINE_SHARE))
 		return;
 	addresses->count = BYZANTINE_MEMBERS;
 	for (unsigned i = 0; i < BYZANTINE_MEMBERS; i++)

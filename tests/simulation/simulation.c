@@ -174,7 +174,7 @@ static void start_commands(struct world *world, const struct simulation_options 
 	if (world->seed % 4 == 2 && !swarm.is_dense)
 		schedule_in(world, FIRST_INCIDENT_MS + random_up_to(world, world->heal_ms / 2),
 		        on_address_loss, NULL, 0);
-	random_switch(world, STREAM_STORY);
+	random_switch(world, STREAM_SCENARIO);
 }
 
 static bool has_pool(const struct simulation_options *options)
@@ -200,7 +200,7 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	bool has_byzantine = options->byzantine || (options->seed % 3 == 0 && !options->mild);
 	unsigned nodes;
 
-	world = world_create(options->seed, &tally->verdicts);
+	world = world_create(options->seed, &tally->rule_counts);
 	world->is_sabotaged = options->is_sabotaged;
 	world->sabotaged_rule = options->sabotaged_rule;
 	world->is_mild = options->mild;
@@ -217,7 +217,7 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	if (has_byzantine)
 		byzantine_init(world);
 	if (!world->is_mild)
-		canaries_shut_ports(world);
+		canaries_block_port25(world);
 	mail_init(world);
 	start_swarm(world, &swarm);
 	if (!options->plain)

@@ -32,7 +32,8 @@ static void follow_status(struct world *world, struct node *node)
 	node->static_address_count = view.mx_address_count;
 	memcpy(node->static_addresses, view.mx_addresses, sizeof node->static_addresses);
 	for (unsigned i = 0; i < view.mx_address_count; i++)
-		trace(world, node, "publishes the static address %s", address_text(&view.mx_addresses[i]).text);
+		trace(world, node, "publishes the static address %s",
+		        address_text(&view.mx_addresses[i]).text);
 }
 
 static void on_reading_status(struct world *world, void *subject, uint64_t unused)
@@ -59,7 +60,7 @@ void static_mx_publish(struct world *world, struct node *node)
 	random_switch(world, before);
 }
 
-bool static_mx_leads_to(const struct world *world, const struct node *relay)
+bool static_mx_points_to(const struct world *world, const struct node *relay)
 {
 	for (const struct domain *domain = world->domains; domain < world->domains + world->domain_count;
 	        domain++) {

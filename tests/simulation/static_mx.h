@@ -12,4 +12,4 @@
 void static_mx_publish(struct world *world, struct node *node);
 
 /* Returns true if `relay` is listed in the static MX host of another member that it has a route for. */
-bool static_mx_leads_to(const struct world *world, const struct node *relay);
+bool static_mx_points_to(const struct world *world, const struct node *relay);

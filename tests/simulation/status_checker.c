@@ -16,27 +16,27 @@ enum {
 	MOVE_MS = 7 * HOUR, /* an hour each for the TTL, the lookup and a retry; four on hold (SPEC 8.6) */
 };
 
-enum trouble {
-	TROUBLE_FOREIGN_ADDRESS,
-	TROUBLE_BROKEN_RELAY,
-	TROUBLE_BYZANTINE_RELAY,
-	TROUBLE_DISGUISED_RELAY,
-	TROUBLE_UNPROVEN_RELAY,
-	TROUBLE_NO_ENTRANCE,
-	TROUBLE_QUEUED,
-	TROUBLE_HELD,
-	TROUBLE_COUNT
+enum problem {
+	PROBLEM_REASSIGNED_ADDRESS,
+	PROBLEM_BROKEN_RELAY,
+	PROBLEM_BYZANTINE_RELAY,
+	PROBLEM_DISGUISED_RELAY,
+	PROBLEM_UNUSABLE_RELAY,
+	PROBLEM_NO_MX_ACCEPTS,
+	PROBLEM_QUEUED,
+	PROBLEM_HELD,
+	PROBLEM_COUNT
 };
 
-static const char *const trouble_texts[TROUBLE_COUNT] = {
-        [TROUBLE_FOREIGN_ADDRESS] = "bounces at the former address of",
-        [TROUBLE_BROKEN_RELAY] = "is rejected or discarded by",
-        [TROUBLE_BYZANTINE_RELAY] = "is blocked, along with canaries, by",
-        [TROUBLE_DISGUISED_RELAY] = "is blocked, except for canaries, by",
-        [TROUBLE_UNPROVEN_RELAY] = "is directed by DNS to the unusable relay",
-        [TROUBLE_NO_ENTRANCE] = "is accepted nowhere for",
-        [TROUBLE_QUEUED] = "is stuck in the queue of",
-        [TROUBLE_HELD] = "is held without a warning by",
+static const char *const problem_texts[PROBLEM_COUNT] = {
+        [PROBLEM_REASSIGNED_ADDRESS] = "bounces at the former address of",
+        [PROBLEM_BROKEN_RELAY] = "is rejected or discarded by",
+        [PROBLEM_BYZANTINE_RELAY] = "is blocked, along with canaries, by",
+        [PROBLEM_DISGUISED_RELAY] = "is blocked, except for canaries, by",
+        [PROBLEM_UNUSABLE_RELAY] = "is directed by DNS to the unusable relay",
+        [PROBLEM_NO_MX_ACCEPTS] = "is accepted nowhere for",
+        [PROBLEM_QUEUED] = "is stuck in the queue of",
+        [PROBLEM_HELD] = "is held without a warning by",
 };
 
 /* Where a problem occurs. */
@@ -47,30 +47,30 @@ struct culprit {
 };
 
 /* One domain's current delivery problems, indexed by the responsible node. */
-struct prospect {
-	struct culprit culprits[WORLD_NODES_MAX][TROUBLE_COUNT];
+struct forecast {
+	struct culprit culprits[WORLD_NODES_MAX][PROBLEM_COUNT];
 	struct culprit deferring; /* a Byzantine relay that defers; it matters only if no other accepts */
 };
 
 /* How long one problem has lasted, for one domain and node. */
-struct spell {
-	int64_t troubled_ms; /* counted only while meshd runs */
+struct episode {
+	int64_t duration_ms; /* counted only while meshd runs */
 	int64_t green_ms;    /* how long the status has continuously shown OK despite it */
 };
 
-struct spells {
-	struct spell of[WORLD_DOMAINS_MAX][WORLD_NODES_MAX][TROUBLE_COUNT];
+struct episodes {
+	struct episode of[WORLD_DOMAINS_MAX][WORLD_NODES_MAX][PROBLEM_COUNT];
 };
 
 /* --- Predicting delivery --- */
 
-static void note(struct prospect *prospect, enum trouble trouble, struct culprit culprit)
+static void record_problem(struct forecast *forecast, enum problem problem, struct culprit culprit)
 {
-	prospect->culprits[culprit.node->index][trouble] = culprit;
+	forecast->culprits[culprit.node->index][problem] = culprit;
 }
 
 /* Tests whether the node's card lists the address. Uses the publisher's copy, or else the home's. */
-static bool card_names_address(const struct domain *domain, const struct node *node, const struct culprit *at)
+static bool card_lists_address(const struct domain *domain, const struct node *node, const struct culprit *at)
 {
 	const struct core *core = at->publisher != NULL && at->publisher->core != NULL ? at->publisher->core
 	                                                                               : domain->home->core;
@@ -83,45 +83,45 @@ static bool card_names_address(const struct domain *domain, const struct node *n
  * Classifies a Byzantine address. Canaries go to the VPN address of the relay whose card lists it, so an
  * accomplice can pass canaries on this machine's behalf.
  */
-static enum trouble byzantine_trouble(
+static enum problem classify_byzantine(
         const struct world *world, const struct domain *domain, const struct culprit *at)
 {
-	bool is_further_address = address_compare(&at->address, &at->node->public) != 0;
+	bool is_extra_address = address_compare(&at->address, &at->node->public) != 0;
 
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 
 		if (node->is_byzantine &&
-		        (node == at->node || is_further_address || card_names_address(domain, node, at)) &&
+		        (node == at->node || is_extra_address || card_lists_address(domain, node, at)) &&
 		        byzantine_canary_reply(world, node) == CANARY_NONE)
-			return TROUBLE_DISGUISED_RELAY;
+			return PROBLEM_DISGUISED_RELAY;
 	}
-	return TROUBLE_BYZANTINE_RELAY;
+	return PROBLEM_BYZANTINE_RELAY;
 }
 
 /* Records any problem at one address. Returns true if a sender would stop there, delivered or not. */
 static bool try_address(
-        struct world *world, const struct domain *domain, struct culprit at, struct prospect *prospect)
+        struct world *world, const struct domain *domain, struct culprit at, struct forecast *forecast)
 {
 	struct node *node = node_at_public(world, &at.address);
 	const struct internet_host *host = internet_host(world, &at.address);
 
 	at.node = node;
 	if (node == NULL) {
-		if (host == NULL || host->foreign_since_ms == 0)
+		if (host == NULL || host->reassigned_ms == 0)
 			return false;
 		at.node = host->owner;
-		note(prospect, TROUBLE_FOREIGN_ADDRESS, at);
+		record_problem(forecast, PROBLEM_REASSIGNED_ADDRESS, at);
 	} else if (node->is_byzantine) {
 		if (byzantine_defers(world, node)) {
-			prospect->deferring = at;
+			forecast->deferring = at;
 			return false;
 		}
-		note(prospect, byzantine_trouble(world, domain, &at), at);
+		record_problem(forecast, classify_byzantine(world, domain, &at), at);
 	} else if (!mta_is_reachable(world, node)) {
 		return false;
 	} else if (mta_loses_mail(world, node, domain)) {
-		note(prospect, TROUBLE_BROKEN_RELAY, at);
+		record_problem(forecast, PROBLEM_BROKEN_RELAY, at);
 	} else {
 		return !mta_defers(world, node, domain->name);
 	}
@@ -129,19 +129,19 @@ static bool try_address(
 }
 
 /* Records a published honest relay that can deliver neither mail nor canaries. */
-static void note_unproven(
-        struct world *world, const struct domain *domain, struct culprit at, struct prospect *prospect)
+static void record_unusable_relay(
+        struct world *world, const struct domain *domain, struct culprit at, struct forecast *forecast)
 {
 	at.node = node_at_public(world, &at.address);
 	if (at.node != NULL && !at.node->is_byzantine &&
 	        (node_has_fault(world, at.node, FAULT_MTA_DOWN) ||
 	                !mta_passes_live_mail(world, at.node, domain->home)))
-		note(prospect, TROUBLE_UNPROVEN_RELAY, at);
+		record_problem(forecast, PROBLEM_UNUSABLE_RELAY, at);
 }
 
 /* Tries every address that name server `index` returns for an MX host. */
 static bool try_host(struct world *world, const struct domain *domain, const char *host, unsigned index,
-        struct prospect *prospect)
+        struct forecast *forecast)
 {
 	bool ends = strcmp(host, PROVIDER_MX) == 0;
 	bool is_own_name = strncmp(host, key16_text(domain->home->key).text, KEY_POOL_LENGTH) == 0;
@@ -153,9 +153,9 @@ static bool try_host(struct world *world, const struct domain *domain, const cha
 		for (unsigned i = 0; i < addresses.count; i++) {
 			struct culprit at = {.publisher = addresses.publisher, .address = addresses.list[i]};
 
-			ends |= try_address(world, domain, at, prospect);
+			ends |= try_address(world, domain, at, forecast);
 			if (is_own_name)
-				note_unproven(world, domain, at, prospect);
+				record_unusable_relay(world, domain, at, forecast);
 		}
 	}
 	return ends;
@@ -163,7 +163,7 @@ static bool try_host(struct world *world, const struct domain *domain, const cha
 
 /* Tries the MX hosts in the order of preference, until an attempt ends. Returns false if none does. */
 static bool try_domain(
-        struct world *world, const struct domain *domain, unsigned index, struct prospect *prospect)
+        struct world *world, const struct domain *domain, unsigned index, struct forecast *forecast)
 {
 	bool is_tried[WORLD_MX_MAX] = {false};
 	unsigned ended_at = UINT16_MAX; /* a preference */
@@ -178,42 +178,43 @@ static bool try_domain(
 		}
 		is_tried[best] = true;
 		if (domain->mx[best].preference <= ended_at &&
-		        try_host(world, domain, domain->mx[best].host, index, prospect))
+		        try_host(world, domain, domain->mx[best].host, index, forecast))
 			ended_at = domain->mx[best].preference;
 	}
 	return ended_at != UINT16_MAX;
 }
 
-static struct prospect find_prospect(struct world *world, const struct domain *domain)
+static struct forecast forecast_delivery(struct world *world, const struct domain *domain)
 {
-	struct prospect prospect = {.deferring.node = NULL};
-	bool has_entrance = false;
+	struct forecast forecast = {.deferring.node = NULL};
+	bool is_accepted = false;
 
 	for (unsigned i = 0; i < WORLD_PUBLISHERS && domain->outage_until_ms <= world->now_ms; i++)
-		has_entrance |= try_domain(world, domain, i, &prospect);
-	if (!has_entrance && prospect.deferring.node != NULL)
-		note(&prospect, byzantine_trouble(world, domain, &prospect.deferring), prospect.deferring);
-	else if (!has_entrance)
-		note(&prospect, TROUBLE_NO_ENTRANCE, (struct culprit){.node = domain->home});
+		is_accepted |= try_domain(world, domain, i, &forecast);
+	if (!is_accepted && forecast.deferring.node != NULL)
+		record_problem(&forecast, classify_byzantine(world, domain, &forecast.deferring),
+		        forecast.deferring);
+	else if (!is_accepted)
+		record_problem(&forecast, PROBLEM_NO_MX_ACCEPTS, (struct culprit){.node = domain->home});
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
 		const struct mail *mail = world->mail->pending[i];
 
 		if (mail->domain == domain && mail->holder != NULL &&
 		        mail->accepted_ms < world->now_ms - MINUTE)
-			note(&prospect, mail->is_held ? TROUBLE_HELD : TROUBLE_QUEUED,
+			record_problem(&forecast, mail->is_held ? PROBLEM_HELD : PROBLEM_QUEUED,
 			        (struct culprit){.node = mail->holder});
 	}
-	return prospect;
+	return forecast;
 }
 
 /* --- Checking the status --- */
 
 /* A warning is enough for held mail, since the hold is deliberate and new mail still arrives. */
-static bool is_green(const struct domain *domain, enum trouble trouble)
+static bool is_green(const struct domain *domain, enum problem problem)
 {
 	struct node_view view = core_view_node(domain->home->core);
 
-	for (unsigned i = 0; i < view.warning_count && trouble == TROUBLE_HELD; i++) {
+	for (unsigned i = 0; i < view.warning_count && problem == PROBLEM_HELD; i++) {
 		if (view.warnings[i].code == FINDING_MESSAGES_ON_HOLD)
 			return false;
 	}
@@ -225,14 +226,14 @@ static bool is_green(const struct domain *domain, enum trouble trouble)
 }
 
 /* Returns true if a publisher's beacons may come through Byzantine members only, who can delay them. */
-static bool may_hear_old_news(const struct world *world, const struct node *home)
+static bool may_have_stale_gossip(const struct world *world, const struct node *home)
 {
-	bool heard[WORLD_NODES_MAX] = {false}, hears_all = true;
+	bool reachable[WORLD_NODES_MAX] = {false}, reaches_all = true;
 
-	find_heard(world, home, heard);
+	find_gossip_reachable(world, home, reachable);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
-		hears_all &= heard[i] || node_has_fault(world, &world->nodes[i], FAULT_AGENT_DOWN);
-	return world->adversary != NULL && world->pool_count > 0 && !hears_all;
+		reaches_all &= reachable[i] || node_has_fault(world, &world->nodes[i], FAULT_AGENT_DOWN);
+	return world->adversary != NULL && world->pool_count > 0 && !reaches_all;
 }
 
 /*
@@ -240,14 +241,14 @@ static bool may_hear_old_news(const struct world *world, const struct node *home
  * relay or at the domain's former relays.
  */
 static enum excuse excuse_green(
-        const struct world *world, const struct domain *domain, enum trouble trouble, const struct node *node)
+        const struct world *world, const struct domain *domain, enum problem problem, const struct node *node)
 {
-	if (trouble == TROUBLE_DISGUISED_RELAY) /* it delivers only canaries */
+	if (problem == PROBLEM_DISGUISED_RELAY) /* it delivers only canaries */
 		return EXCUSE_BYZANTINE_RELAY;
-	if ((trouble == TROUBLE_FOREIGN_ADDRESS || trouble == TROUBLE_NO_ENTRANCE) &&
-	        may_hear_old_news(world, domain->home))
+	if ((problem == PROBLEM_REASSIGNED_ADDRESS || problem == PROBLEM_NO_MX_ACCEPTS) &&
+	        may_have_stale_gossip(world, domain->home))
 		return EXCUSE_NO_GOSSIP;
-	if (trouble != TROUBLE_QUEUED && trouble != TROUBLE_HELD)
+	if (problem != PROBLEM_QUEUED && problem != PROBLEM_HELD)
 		return EXCUSE_NONE;
 	if (domain->old_home != NULL && world->now_ms < domain->moved_ms + MOVE_MS)
 		return EXCUSE_DOMAIN_MOVED;
@@ -259,37 +260,37 @@ static enum excuse excuse_green(
 	return are_connected(world, node, domain->home) ? EXCUSE_NONE : EXCUSE_QUEUE_UNSEEN;
 }
 
-static void check_spell(struct world *world, const struct domain *domain, enum trouble trouble,
-        const struct culprit *culprit, struct spell *spell)
+static void check_episode(struct world *world, const struct domain *domain, enum problem problem,
+        const struct culprit *culprit, struct episode *episode)
 {
-	enum excuse excuse = excuse_green(world, domain, trouble, culprit->node);
+	enum excuse excuse = excuse_green(world, domain, problem, culprit->node);
 
-	spell->troubled_ms += MINUTE;
-	spell->green_ms = is_green(domain, trouble) ? spell->green_ms + MINUTE : 0;
+	episode->duration_ms += MINUTE;
+	episode->green_ms = is_green(domain, problem) ? episode->green_ms + MINUTE : 0;
 	/* The first sample counts as a minute, but may have been a moment. */
-	if (spell->troubled_ms <= GREEN_MAX_MS + MINUTE || !rule_applies(world, RULE_GREEN_IS_EARNED, excuse))
+	if (episode->duration_ms <= GREEN_MAX_MS + MINUTE || !rule_applies(world, RULE_NO_FALSE_OK, excuse))
 		return;
-	if (spell->green_ms > GREEN_MAX_MS + MINUTE)
-		violation(world, RULE_GREEN_IS_EARNED,
-		        "%s has shown as OK for %d minutes while its mail %s %s", domain->name,
-		        (int)(spell->green_ms / MINUTE) - 1, trouble_texts[trouble], culprit->node->name);
+	if (episode->green_ms > GREEN_MAX_MS + MINUTE)
+		violation(world, RULE_NO_FALSE_OK, "%s has shown as OK for %d minutes while its mail %s %s",
+		        domain->name, (int)(episode->green_ms / MINUTE) - 1, problem_texts[problem],
+		        culprit->node->name);
 }
 
-static void check_domain(struct world *world, const struct domain *domain, struct spells *spells)
+static void check_domain(struct world *world, const struct domain *domain, struct episodes *episodes)
 {
-	struct prospect prospect = {.deferring.node = NULL};
+	struct forecast forecast = {.deferring.node = NULL};
 
 	if (domain->home->core != NULL && domain->is_claimed[domain->home->index])
-		prospect = find_prospect(world, domain);
+		forecast = forecast_delivery(world, domain);
 	for (unsigned i = 0; i < world->node_count; i++) {
-		for (enum trouble trouble = 0; trouble < TROUBLE_COUNT; trouble++) {
-			const struct culprit *culprit = &prospect.culprits[i][trouble];
-			struct spell *spell = &spells->of[domain->index][i][trouble];
+		for (enum problem problem = 0; problem < PROBLEM_COUNT; problem++) {
+			const struct culprit *culprit = &forecast.culprits[i][problem];
+			struct episode *episode = &episodes->of[domain->index][i][problem];
 
 			if (culprit->node != NULL)
-				check_spell(world, domain, trouble, culprit, spell);
+				check_episode(world, domain, problem, culprit, episode);
 			else
-				*spell = (struct spell){.troubled_ms = 0};
+				*episode = (struct episode){.duration_ms = 0};
 		}
 	}
 }
@@ -303,5 +304,5 @@ static void on_check(struct world *world, void *subject, uint64_t unused)
 
 void status_checker_init(struct world *world)
 {
-	schedule_at(world, MINUTE, on_check, allocate(1, sizeof(struct spells)), 0);
+	schedule_at(world, MINUTE, on_check, allocate(1, sizeof(struct episodes)), 0);
 }

@@ -11,5 +11,5 @@
 
 #include "tests/simulation/world.h"
 
-/* Starts the periodic check of RULE_GREEN_IS_EARNED. */
+/* Starts the periodic check of RULE_NO_FALSE_OK. */
 void status_checker_init(struct world *world);

@@ -20,15 +20,15 @@ struct timer {
 	enum stream stream;
 };
 
-struct world *world_create(uint64_t seed, struct verdicts *verdicts)
+struct world *world_create(uint64_t seed, struct rule_counts *rule_counts)
 {
 	struct world *world = allocate(1, sizeof *world);
 
 	world->seed = seed;
-	world->random_state[STREAM_STORY] = seed;
+	world->random_state[STREAM_SCENARIO] = seed;
 	world->random_state[STREAM_REACTIONS] = ~seed;
 	world->random_state[STREAM_COMMANDS] = seed ^ UINT64_C(0x5555555555555555);
-	world->verdicts = verdicts;
+	world->rule_counts = rule_counts;
 	return world;
 }
 
@@ -96,7 +96,7 @@ void world_run(struct world *world, int64_t until_ms)
 		world->stream = timer.stream;
 		timer.callback(world, timer.subject, timer.argument);
 	}
-	world->stream = STREAM_STORY;
+	world->stream = STREAM_SCENARIO;
 	world->now_ms = until_ms;
 }
 

@@ -70,17 +70,17 @@ enum fault {
 	FAULT_SMTP_OUT_BLOCKED, /* the node cannot reach port 25 on the Internet */
 	FAULT_SMTP_INTERCEPTED, /* the node's provider answers all outgoing connections to port 25 */
 	FAULT_DISK_FULL,        /* lookup tables, zones and the roster cannot be written */
-	FAULT_RELAY_REFUSES,    /* its MTA passes probes but rejects friends' mail */
-	FAULT_RELAY_SWALLOWS,   /* its MTA accepts and discards friends' mail */
+	FAULT_RELAY_REJECTS,    /* its MTA passes probes but rejects friends' mail */
+	FAULT_RELAY_DISCARDS,   /* its MTA accepts and discards friends' mail */
 	FAULT_COUNT
 };
 
 /* How meshd learns the member's public address (the `public_address` setting). */
-enum line {
-	LINE_FIXED,      /* configured by the operator */
-	LINE_LOCAL,      /* "auto": read from an interface */
-	LINE_BY_NAME,    /* a dynamic DNS name */
-	LINE_BEHIND_NAT, /* "auto": reported by friends */
+enum address_mode {
+	PUBLIC_FIXED,        /* configured by the operator */
+	PUBLIC_ON_INTERFACE, /* "auto": read from an interface */
+	PUBLIC_DYNAMIC_DNS,  /* a dynamic DNS name */
+	PUBLIC_BEHIND_NAT,   /* "auto": reported by friends */
 };
 
 /* A pool that is not delegated, and has no publisher. */
@@ -141,28 +141,28 @@ struct node {
 	bool is_byzantine; /* it has no core: byzantine.c acts for it */
 
 	/* The machine. */
-	struct core *core;       /* NULL: meshd is not running */
-	unsigned incarnation;    /* counts the starts of meshd */
-	int64_t booted_ms;       /* origin of its monotonic clock */
-	int64_t skew_ms;         /* error of its wall clock */
-	int64_t tick_ms;         /* when core_tick() is scheduled; NEVER_MS: not at all */
-	unsigned busy_ticks;     /* consecutive ticks after which the next was due at once */
-	int64_t writing_ms;      /* when the last pending write of tables or a zone completes */
-	int64_t silent_until_ms; /* end of a VPN stall too brief to count as a fault */
+	struct core *core;        /* NULL: meshd is not running */
+	unsigned incarnation;     /* counts the starts of meshd */
+	int64_t booted_ms;        /* origin of its monotonic clock */
+	int64_t skew_ms;          /* error of its wall clock */
+	int64_t tick_ms;          /* when core_tick() is scheduled; NEVER_MS: not at all */
+	unsigned busy_ticks;      /* consecutive ticks after which the next was due at once */
+	int64_t writing_ms;       /* when the last pending write of tables or a zone completes */
+	int64_t stalled_until_ms; /* end of a VPN stall too brief to count as a fault */
 	int64_t fault_since_ms[FAULT_COUNT];
 	int64_t fault_until_ms[FAULT_COUNT];
 	struct disk disk, backup;
-	bool has_port25_shut; /* permanently, for meshd's outbound probes; the MTA uses a smarthost */
-	bool has_lost_disk;   /* lost its disk or state and has not reconnected to a friend yet */
-	int64_t reset_ms;     /* when it last changed its TLS key, or lost its disk or its state */
+	bool is_port25_blocked; /* permanently, for meshd's outbound probes; the MTA uses a smarthost */
+	bool has_lost_disk;     /* lost its disk or state and has not reconnected to a friend yet */
+	int64_t reset_ms;       /* when it last changed its TLS key, or lost its disk or its state */
 	struct socket *sockets[NODE_SOCKETS_MAX];
 	unsigned socket_count;
 	struct address vpn;
 	struct address public; /* length 0: none */
-	enum line line;
-	struct address named_public;  /* current value of its dynamic DNS name */
-	struct network_view *network; /* last view passed to the core, or NULL */
-	int64_t log_hour;             /* the hour of the run in which it wrote `log_count` lines */
+	enum address_mode address_mode;
+	struct address dynamic_dns_address; /* current value of its dynamic DNS name */
+	struct network_view *network;       /* last view passed to the core, or NULL */
+	int64_t log_hour;                   /* the hour of the run in which it wrote `log_count` lines */
 	unsigned log_count;
 
 	/* The operator's configuration. */
@@ -177,8 +177,8 @@ struct node {
 	bool has_spare_pool;
 	unsigned quota_messages; /* 0: the default */
 	bool friends[WORLD_NODES_MAX];
-	bool denies[WORLD_NODES_MAX];       /* that friend may not carry its mail */
-	int64_t parted_ms[WORLD_NODES_MAX]; /* when it last ran `friend remove`; 0: never */
+	bool denies[WORLD_NODES_MAX];           /* that friend may not carry its mail */
+	int64_t unfriended_ms[WORLD_NODES_MAX]; /* when it last ran `friend remove`; 0: never */
 	struct former {
 		int64_t removed_s; /* as in struct former_friend; 0: `friends` has no such line */
 		bool is_forwarded;
@@ -219,7 +219,7 @@ struct domain {
 	bool has_moved;                         /* a move has begun */
 	bool is_claimed[WORLD_NODES_MAX];       /* it is in that operator's `domains` file */
 	bool has_mailbox[WORLD_NODES_MAX];      /* it is a local domain of that MTA */
-	bool was_named[WORLD_NODES_MAX];        /* its MX has pointed to that member at some time */
+	bool was_mx_target[WORLD_NODES_MAX];    /* its MX has pointed to that member at some time */
 	bool has_static_route[WORLD_NODES_MAX]; /* that operator added a static route to `home` */
 
 	struct domain_mx mx[WORLD_MX_MAX];
@@ -243,9 +243,9 @@ struct pool {
 
 /* The history of one public address. */
 struct internet_host {
-	const struct node *owner; /* the member that has or had it; NULL: none */
-	int64_t foreign_since_ms; /* when an unrelated MTA took it over; 0: none did */
-	bool is_byzantine_choice; /* a Byzantine card has listed it */
+	const struct node *owner;  /* the member that has or had it; NULL: none */
+	int64_t reassigned_ms;     /* when an unrelated MTA took it over; 0: none did */
+	bool is_in_byzantine_card; /* a Byzantine card has listed it */
 };
 
 /* A scheduled callback. `subject` and `argument` are those given to schedule_at(). */
@@ -256,7 +256,7 @@ typedef void timer_fn(struct world *world, void *subject, uint64_t argument);
  * the cores uses STREAM_REACTIONS. A seed therefore replays the same incidents after proto/ changes and stays
  * useful as a regression case. STREAM_COMMANDS is for the features that --plain disables.
  */
-enum stream { STREAM_STORY, STREAM_REACTIONS, STREAM_COMMANDS, STREAM_COUNT };
+enum stream { STREAM_SCENARIO, STREAM_REACTIONS, STREAM_COMMANDS, STREAM_COUNT };
 
 struct world {
 	uint64_t seed;
@@ -265,14 +265,14 @@ struct world {
 	int64_t now_ms;
 	int64_t heal_ms;           /* when all faults end */
 	int64_t edited_ms;         /* time of the last configuration change or state loss on any node */
-	int64_t silent_until_ms;   /* the maximum over all nodes */
+	int64_t stalled_until_ms;  /* the maximum over all nodes */
 	int64_t queue_lifetime_ms; /* at every relay */
 	bool is_mild;              /* see struct simulation_options */
 	bool wants_trace;
 	bool wants_digest;
 	uint64_t digest; /* FNV-1a over every effect of every core */
 
-	struct verdicts *verdicts;
+	struct rule_counts *rule_counts;
 	bool has_failed; /* a rule is broken, and no more timers run */
 	bool is_sabotaged;
 	enum rule sabotaged_rule;
@@ -300,7 +300,7 @@ struct world {
 };
 
 /* Returns an empty world at time 0, never NULL. Rule checks are counted in `rule_counts`. */
-struct world *world_create(uint64_t seed, struct verdicts *verdicts);
+struct world *world_create(uint64_t seed, struct rule_counts *rule_counts);
 
 /* Runs all timers up to and including `until_ms`, or until a rule breaks. */
 void world_run(struct world *world, int64_t until_ms);
