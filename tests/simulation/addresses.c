@@ -6,7 +6,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/operators.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum {
 	DYNAMIC_PERCENT = 25,

@@ -7,7 +7,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,

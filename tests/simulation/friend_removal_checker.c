@@ -6,7 +6,7 @@
 #include "tests/simulation/mta.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum {
 	LINK_END_MS = 30 * MINUTE,

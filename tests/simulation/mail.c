@@ -9,7 +9,7 @@
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/outcomes.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 /* Postfix's defaults. */
 enum {

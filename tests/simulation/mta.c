@@ -10,7 +10,7 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* time to leave DNS and resolver caches (SPEC 11.5) */
 

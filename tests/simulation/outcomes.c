@@ -9,7 +9,7 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/dns.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum {
 	SETTLE_MS = 90 * MINUTE,   /* after healing: a sender's longest back-off of 67 min, and a margin */

@@ -9,7 +9,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 enum {
 	GREEN_MAX_MS = 15 * MINUTE,

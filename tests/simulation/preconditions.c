@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "tests/simulation/premises.h"
+#include "tests/simulation/preconditions.h"
 
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
