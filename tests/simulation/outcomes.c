@@ -59,7 +59,8 @@ static const struct outcome_type {
 		FATE_MISDELIVERED, .excuse = EXCUSE_STALE_RESOLVER},
 	[OUTCOME_OLD_HOME_OTHER] = {"delivered at the old home: unexplained", .fate = FATE_MISDELIVERED},
 
-	[OUTCOME_BYZANTINE_DISCARD] = {"lost at a Byzantine relay", FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
+	[OUTCOME_BYZANTINE_DISCARD] = {"lost at a Byzantine relay", FATE_FAILED,
+		.excuse = EXCUSE_BYZANTINE_RELAY},
 	[OUTCOME_BYZANTINE_BOUNCE] = {"bounced by a Byzantine relay",
 		FATE_FAILED, .excuse = EXCUSE_BYZANTINE_RELAY},
 
@@ -73,7 +74,8 @@ static const struct outcome_type {
 		FATE_FAILED, .excuse = EXCUSE_PUBLISHER_CANNOT_PROBE},
 	[OUTCOME_REASSIGNED_STATIC] = {AT_FORMER_ADDRESS "static MX",
 		FATE_FAILED, .excuse = EXCUSE_STATIC_MX},
-	[OUTCOME_REASSIGNED_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher", .fate = FATE_FAILED},
+	[OUTCOME_REASSIGNED_OVERLOOKED] = {AT_FORMER_ADDRESS "despite a healthy publisher",
+		.fate = FATE_FAILED},
 
 	[OUTCOME_MISTYPED_MX] = {"bounced: the owner mistyped a static MX",
 		FATE_FAILED, .excuse = EXCUSE_STATIC_MX},
