@@ -87,7 +87,7 @@
 	X(SIGN_ZONE, sign_zone)                                                                              \
 	/* `zone` -> `soa_serial`: ask our name server. Started by the agent, not the core */                \
 	X(SOA_SERIAL, soa_serial)                                                                            \
-	/* `alert` -> nothing: alert the operator */                                                          \
+	/* `alert` -> nothing: alert the operator */                                                         \
 	X(ALERT, alert)                                                                                      \
 	/* `outage` -> nothing: notify a friend whose home is down (SPEC 8.14) */                            \
 	X(OUTAGE_NOTICE, outage_notice)                                                                      \
