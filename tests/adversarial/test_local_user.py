@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A user of a relay's machine, who may read the status, gets no key and stops no service."""
+"""A local user who can read a relay's status must not be able to read its keys or stop its services."""
 
 import contextlib
 import json
@@ -22,7 +22,7 @@ AS_USER = "setpriv --reuid nobody --regid nogroup --groups meshd"
 
 @pytest.fixture(scope="module")
 def rosa(build):
-    """A relay with the VPN of init, and with a next MX key. Its home is another machine."""
+    """A relay with a managed VPN and a pending MX key. Its mail server is on another machine."""
     rosa = Machine("rosa", "rosa.test")
     rosa.install(build)
     rosa.sh(
@@ -102,7 +102,7 @@ def test_user_file_locks_block_no_service(rosa):
 def test_no_user_can_write_to_our_directories(rosa):
     find = f"find {OUR_PATHS} ! -type s ! -type l -exec {AS_USER} test -w {{}} ';' -print 2>&1"
     lines = rosa.sh(find, check=False).splitlines()
-    # meshd removes the directories in which it builds its tables, also while find is on its way there.
+    # meshd can remove its temporary table directories while find is running.
     assert [line for line in lines if not re.search(r"/work\b.*No such file or directory", line)] == []
 
 
@@ -126,7 +126,7 @@ def test_process_name_cannot_inject_into_fix(rosa):
 
 
 def test_file_name_cannot_inject_into_fix(rosa):
-    """The user has made it while the directory was writable."""
+    """The user created the file while the directory was writable."""
     rosa.sh(f"install -o nobody /dev/null '{ETC}/x;>owned'")
     (fact,) = [
         each

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hostile members cannot take or stop luz's mail (SPEC 1), with real servers.
+"""Hostile members must not be able to steal or block luz's mail (SPEC 1). Uses real servers.
 
 ana, rosa, paz   luz's honest relays. ana publishes with NSD, rosa with BIND
-eva, teo         two more of her relays, who lie
-leo              a friend of luz and ana, with a domain of its own
-mar              the inventor of members
+eva, teo         two more of her relays, both lying
+leo              a friend of luz and ana, with its own domain
+mar              creates fake members (Sybil attack)
 """
 
 import base64
@@ -103,7 +103,7 @@ def hostile_peer(community, name, victim, *arguments):
 
 
 def phantom_key(community, name):
-    """Returns a key that nobody has, with the member's KEY16, in the text form of SPEC 3.3."""
+    """Returns a fake key that shares the member's KEY16, encoded as in SPEC 3.3."""
     key16 = base64.b32decode(community.key_line(name).split()[2][:16].upper())
     key = key16.ljust(32, b"\0")
     checksum = hashlib.blake2b(b"correomesh key line" + key, digest_size=32).digest()[:4]
@@ -111,7 +111,7 @@ def phantom_key(community, name):
 
 
 def test_phantom_keys_displace_no_relay(community):
-    """eva lists friends whose keys begin like those of the honest relays."""
+    """eva lists friends whose keys have the same prefixes as the honest relays' keys."""
     eva, path = community["eva"], f"/etc/meshd/{NET}/friends"
     original = eva.read(path)
     phantoms = {f"not_{name}": phantom_key(community, name) for name in HONEST - {"ana"}}
@@ -184,7 +184,7 @@ def use_up_quota(community, home, domain):
 
 
 def answer_pepe_with(community, action):
-    """Has luz's server answer mail for pepe with an action of access(5)."""
+    """Makes luz's server apply an access(5) action to mail for pepe."""
     rule = f"check_recipient_access inline:{{pepe@{LUZ}={action}}}"
     community["luz"].run("postconf", "-e", f"smtpd_recipient_restrictions = {rule}")
     community["luz"].sh("systemctl restart postfix")
@@ -214,7 +214,7 @@ def test_full_quota_is_reported_to_sender_relay_and_home(community):
 
 
 def test_full_quota_does_not_stop_live_mail(community):
-    """luz is back, and defers what is queued for her."""
+    """luz is back up but defers her backlog."""
     answer_pepe_with(community, "defer")
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
@@ -237,7 +237,7 @@ def test_rejected_backlog_is_quarantined_without_bounces(community):
     assert not community.mail.bounces()
     answer_pepe_with(community, "dunno")
     community["ana"].sh("meshctl check")
-    # After refusals, only a message that it accepts proves luz's MTA again (doc/dev/diagnosis.md).
+    # After rejections, luz's MTA is only verified again once it accepts a message (doc/dev/diagnosis.md).
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
 
@@ -261,7 +261,7 @@ def test_publisher_behind_a_router_without_hairpin_nat_finds_itself(community):
 
 
 def test_reports_name_server_with_missing_member(community):
-    """A third name server has an old zone, and tells some senders that luz's MX does not exist."""
+    """A third name server serves a stale zone in which luz's MX host does not exist."""
     paz = community["paz"]
     head = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA paz hostmaster 1 3600 600 2419200 5\n"
     paz.write("/etc/nsd/old.zone", f"{head}@ NS paz\npaz A {paz.public}\n")
@@ -349,7 +349,7 @@ def test_nothing_was_lost(community):
 
 
 def test_blocking_stolen_server_defers_its_mail(community):
-    """luz's server was stolen. ana blocks it, and reads what the others have to type."""
+    """luz's server was stolen. When ana blocks it, meshctl prints the command for the others to run."""
     command = f"meshctl block {community.key_line('luz').split()[2]}"
     assert command in community.run("ana", "meshctl block luz")
     wait_for_reply(community, "ana", "45")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A compromised meshd, ingress or milter cannot become root.
+"""A compromised meshd, ingress or milter must not be able to become root.
 
-User meshd plants symbolic links where root's scripts pass, answers meshctl with hostile text, and looks
-for root's terminal. A friend's key line tries injections too.
+The meshd user plants symlinks in paths that root's scripts use, sends hostile replies to meshctl, and tries
+to reach root's terminal. Injection through a friend's key line is also covered.
 """
 
 import functools
@@ -28,13 +28,13 @@ ADDRESS = "10.66.0.11"
 ETC, VAR, RUN = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/run/meshd/{NET}"
 QUARANTINE = f"/var/lib/meshd-ingress/{NET}/quarantine"
 QUEUE = f"/var/spool/meshd-relay/{NET}"
-TARGET = "/etc/target"  # root's directory, with the file `secret`, at which the attacks aim
+TARGET = "/etc/target"  # root-owned directory containing `secret`, the target of the attacks
 PIN = "ab" * 32
 ROUTE = f"luz.test active 10.66.0.21 2525 {PIN}"
 
 
 def stop_meshd(machine):
-    """Also waits for its workers, which write to the state directory. Only the real systemd ends them."""
+    """Also waits for the workers, which write state files and are not killed by the fake systemctl."""
     machine.sh(f"systemctl stop meshd@{NET}")
     wait_until("meshd's workers have ended", lambda: not machine.run("pgrep", "-u", "meshd", check=False))
 
@@ -82,14 +82,14 @@ as_ingress = functools.partial(as_user, "meshd-ingress")
 
 
 def plant_links(machine, links):
-    """Empties meshd's state directory, and as user meshd puts {path: target} there as links."""
+    """Empties meshd's state directory and creates the {path: target} symlinks there as the meshd user."""
     as_meshd(machine, f"rm -rf {VAR}/*; mkdir {VAR}/tables")
     for path, target in links.items():
         as_meshd(machine, f"rm -rf {VAR}/{path}; ln -s {target} {VAR}/{path}")
 
 
 def plant_envelope(machine, key, ending):
-    """Lists a message in the quarantine. Returns its id."""
+    """Creates a quarantine envelope and returns its ID."""
     name = f"20260101-000000-{ending}"
     texts = dict.fromkeys(("relay", "sender", "recipient", "outcome", "cause", "reply"), "x")
     envelope = {"id": name, "time": 4000000000, "size": 1, "relay_key": key, "client": "192.0.2.1", **texts}
@@ -116,7 +116,7 @@ def test_root_follows_no_link_in_the_state_directory(rosa, target_stays_unchange
 
 
 def test_root_uses_its_own_last_valid_config_after_typo(rosa):
-    """It generates the relay's lost configuration, whatever meshd has in its copy."""
+    """The relay's configuration is regenerated without trusting meshd's copy."""
     table_files(rosa)
     main_cf = f"/etc/meshd-relay/{NET}/main.cf"
     before = rosa.read(main_cf)
@@ -129,7 +129,7 @@ def test_root_uses_its_own_last_valid_config_after_typo(rosa):
 
 @pytest.fixture
 def copied_route(rosa):
-    """The stopped relay has one route, and root's copy of it. Later tests would restore what a test left."""
+    """A stopped relay with one route in root's copy. Cleans up so that later tests do not restore it."""
     rosa.sh(f"systemctl stop {RELAY}")
     as_meshd(rosa, f"echo {ROUTE} >{VAR}/tables/routes")
     rosa.sh("meshctl relay-config")
@@ -159,7 +159,7 @@ def test_huge_routes_do_not_fill_the_queues_disk(rosa, copied_route):
 
 @pytest.mark.parametrize("count", [2, 10000])
 def test_relay_config_keeps_old_routes_when_queue_disk_is_full(rosa, full_queue_disk, count):
-    """Few routes fit into a pipe, so the helper that reads them succeeds."""
+    """A short route list fits in the pipe buffer, so the helper that reads it succeeds."""
     main_cf = f"/etc/meshd-relay/{NET}/main.cf"
     before = rosa.read(main_cf)
     as_meshd(rosa, f"seq -f 'd%g.{ROUTE}' {count} >{VAR}/tables/routes")
@@ -192,7 +192,7 @@ exit 1
     ],
 )
 def test_helper_does_not_inherit_roots_terminal(rosa, key, program, user, command):
-    """A compromised process of the same user could take it over, and read what root types later."""
+    """A compromised process with the same UID could steal the descriptor and read root's keystrokes."""
     table_files(rosa)
     plant_links(rosa, {})
     name = plant_envelope(rosa, key, "00000001")
@@ -236,7 +236,7 @@ def test_symlink_does_not_expose_roots_tables(rosa):
     tables = [name for name in table_files(rosa) if name.endswith(".lmdb")]
     rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
     rosa.sh("postmap lmdb:/etc/postfix/secret")
-    for name in tables:  # the other files stay, or the relay would write all tables anew when it starts
+    for name in tables:  # keep the other files, or the relay would rebuild every table at startup
         as_meshd(rosa, f"ln -sf /etc/postfix/secret.lmdb {VAR}/tables/{name}")
     rosa.sh(f"systemctl restart {RELAY}")
     assert smtp.rcpt("x@luz.test", to=ADDRESS, machine=rosa).startswith("451")
@@ -260,11 +260,11 @@ def test_rejects_injection_in_key_line(rosa, key):
 
 
 def impersonate_meshd(machine, replies):
-    """Answers at the control socket with {command: JSON value}."""
+    """Serves `replies`, a {command: JSON value} dict, on the control socket."""
     machine.sh(f"rm -f {RUN}/control.sock")
     server = socket.socket(socket.AF_UNIX)
     server.bind(machine.path(f"{RUN}/control.sock"))
-    os.chmod(machine.path(f"{RUN}/control.sock"), 0o666)  # scripts ask with the rights of meshd
+    os.chmod(machine.path(f"{RUN}/control.sock"), 0o666)  # scripts connect as the meshd user
     server.listen()
 
     def serve():
@@ -277,7 +277,7 @@ def impersonate_meshd(machine, replies):
 
 
 def test_sanitizes_hostile_meshd_replies(rosa, key):
-    """Not into the terminal, the files in /etc/meshd, or the shell."""
+    """Covers injection into the terminal, the files in /etc/meshd, and the shell."""
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
     names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "x\nrelay no", "ana"]
     exits = [{"name": name, "offers_exit": True, "exit_addresses": []} for name in names]

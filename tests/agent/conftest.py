@@ -26,7 +26,7 @@ def net(started):
 
 @pytest.fixture
 def job(build):
-    """Returns a function that runs a job. It returns the result, or else the output as text."""
+    """Returns a function that runs a job and returns its JSON result, or else its raw output."""
 
     def run(name, /, **request):
         argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--job", name)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the tests of the DNS jobs share: a configuration, and ways to delegate and to break a zone."""
+"""Helpers for the DNS job tests: configure meshd, delegate a zone, and break it."""
 
 import contextlib
 import socket
@@ -43,11 +43,11 @@ def name_servers(zone, *addresses):
 
 
 def host(net, copies, zone=DOMAIN, parent="", is_parent_signed=False, **options):
-    """Delegates a zone. `copies` has the records that the server at each address serves; None: no zone."""
+    """Delegates a zone. `copies` maps each server's address to its records, or None if it is lame."""
     servers = name_servers(zone, *copies)
     net.register(servers + parent, is_parent_signed)
     for address, records in copies.items():
-        if address != REGISTRY:  # which is then a lame server
+        if address != REGISTRY:  # the registry acts as a lame server
             net.zones[address] = [] if records is None else [Zone(zone, servers + records, **options)]
 
 
@@ -71,7 +71,7 @@ def failing(*types):
 
 @contextlib.contextmanager
 def mail_server(address, verdict, heard):
-    """Answers RCPT with `verdict`, offers STARTTLS and then refuses it. Adds each command to `heard`."""
+    """Answers RCPT with `verdict`, and offers STARTTLS but fails it. Appends each command to `commands`."""
     replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
 
     def serve():
@@ -91,4 +91,4 @@ def mail_server(address, verdict, heard):
     with scripted_dns.listen(address, 25) as listener:
         threading.Thread(target=serve, daemon=True).start()
         yield
-        listener.shutdown(socket.SHUT_RDWR)  # ends accept(), which would keep the port
+        listener.shutdown(socket.SHUT_RDWR)  # interrupts accept() to release the port

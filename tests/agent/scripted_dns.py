@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Name servers and a resolver in the test's own process, which can be made to lie. It needs no root.
+"""In-process name servers and a resolver whose answers tests can tamper with. Does not need root.
 
-The servers' network has its route in a table of its own. So a program can reach their addresses, but cannot
-bind them, and does not take them for its own. tests/dns has real servers.
+The route to their network is in a separate table, so the program under test can reach their addresses but
+cannot bind them or mistake them for local ones. See tests/dns for real servers.
 """
 
 import contextlib
@@ -25,14 +25,14 @@ from tests.support import sandbox
 
 NETWORK, OWN, OWN6 = "198.51.100.0/24", "203.0.113.1", "2001:db8::1"
 RESOLVER, REGISTRY, ONE, TWO, THREE, ROOT = (f"198.51.100.{number}" for number in range(1, 7))
-NOBODY, PUBLIC = "203.0.113.2", "203.0.113.3"  # of this machine, since only those refuse at once
+NOBODY, PUBLIC = "203.0.113.2", "203.0.113.3"  # local, so connections are refused immediately
 UNROUTED = "203.0.113.9"
 HINTS = f"; the root\n. 3600 NS A.ROOT.TEST.\nA.ROOT.TEST. 3600 A {ROOT}\n"
 DAY_S, TTL_S = 86400, 300
 
 
 def listen(address, port, kind=socket.SOCK_STREAM, interface=0):
-    """Returns a server's socket, also at an address in NETWORK."""
+    """Returns a server socket. Works even for addresses in NETWORK."""
     server = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, kind)
     server.setsockopt(socket.SOL_IP, socket.IP_TRANSPARENT, 1)
     server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -65,8 +65,8 @@ class Zone:
         self.data = dns.zone.from_text(text, self.name, relativize=False, check_origin=False)
         signed_s = int(time.time() - age_days * DAY_S)
         self.validity = (signed_s - DAY_S, signed_s + DAY_S)
-        self.has_nsec3 = False  # as a pool has. The record is signed, but proves nothing
-        self.exceptions = {}  # for a type, the Zone whose key and dates sign it instead
+        self.has_nsec3 = False  # like a pool; the record is signed but is not a valid proof
+        self.exceptions = {}  # record type -> Zone whose key and validity period sign that type
 
     def _add(self, response, section, rrset):
         section.append(rrset)
@@ -80,7 +80,7 @@ class Zone:
             response.additional += filter(None, found)
 
     def _deny(self, response, name):
-        """A signed zone says that the name exists, but lacks the type (RFC 4470)."""
+        """Adds a negative answer. Signed zones return NODATA rather than NXDOMAIN (RFC 4470)."""
         self._add(response, response.authority, self.data.get_rrset(self.name, SOA))
         if not self.key:
             if not any(owner.is_subdomain(name) for owner in self.data):
@@ -114,7 +114,7 @@ class Zone:
 
 
 def _answer(zones, response, name, kind):
-    """Lets the nearest zone answer, and follows an alias. A DS record belongs to the parent zone."""
+    """Answers from the closest enclosing zone and follows CNAMEs. DS records come from the parent zone."""
     zones_above = [zone for zone in zones if name.is_subdomain(zone.name) and (name, kind) != (zone.name, DS)]
     if not zones_above:
         response.set_rcode(dns.rcode.NOERROR if response.answer else dns.rcode.REFUSED)
@@ -126,10 +126,11 @@ def _answer(zones, response, name, kind):
 
 
 class Internet:
-    """`zones` has those of each address. The resolver knows them all, and before them those in `cache`.
+    """`zones` maps each address to the zones served there. The resolver serves all of them, but prefers
+    `cache`.
 
-    `tamper` has a function for an address. It gets each response, and whether it goes over TCP; it changes
-    the response, or returns a list of messages to send instead. `queries` has (address, transport, question).
+    `tamper` maps an address to a function(response, is_tcp) that either modifies the response or returns a
+    list of messages to send instead. `queries` logs (address, transport, question).
     """
 
     def __init__(self):

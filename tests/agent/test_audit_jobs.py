@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The jobs that go from a domain's name servers to its MX hosts: the audit, and notices."""
+"""Jobs that look up and contact a domain's MX hosts: the domain audit and notices."""
 
 
 import pytest
@@ -22,7 +22,7 @@ from tests.agent.scripted_dns import NOBODY, ONE, OWN, OWN6, PUBLIC, REGISTRY, T
 pytestmark = [pytest.mark.namespaces(seconds=4), pytest.mark.usefixtures("net")]
 
 
-# --- The audit of an own domain ---
+# --- Auditing a local domain ---
 
 
 @pytest.fixture
@@ -178,7 +178,7 @@ def test_audit_detects_cname_domain(net, audit):
     assert [audit(name)["servers"][0]["is_alias"] for name in (DOMAIN, f"shop.{DOMAIN}")] == [False, True]
 
 
-# --- Absence notices ---
+# --- Outage notices ---
 
 
 def test_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One meshd without peers: what it logs of its own machine, and how it starts and stops."""
+"""Logging, startup and shutdown of a single meshd without peers."""
 
 import itertools
 import os
@@ -38,7 +38,7 @@ def meshd(build):
 
 
 def replace_settings(text):
-    """Does so in one step. meshd would take a write and a late chmod for two edits."""
+    """Replaces the file atomically. meshd would see a write followed by a chmod as two edits."""
     sandbox.write(f"{ETC}/meshd.conf.new", text)
     os.rename(f"{ETC}/meshd.conf.new", f"{ETC}/meshd.conf")
 
@@ -125,7 +125,7 @@ def test_log_follow_shows_history_and_survives_restart(meshd, build):
             sandbox.wait_until(
                 "it answers", lambda: sandbox.run(*meshctl, "log", check=False).returncode == 0
             )
-            # The first run began without its directory.
+            # The first run started without a state directory.
             assert sandbox.run(*meshctl, "log", "started").stdout.count("started") == 3
             with open(seen, "w", encoding="utf-8") as output:
                 follower = subprocess.Popen([*meshctl, "log", "-f", "started"], stdout=output)

@@ -56,7 +56,7 @@ def look_up(job):
     return run
 
 
-# --- Whose mail it is ---
+# --- MX lookup ---
 
 
 def test_accepts_two_matching_servers_and_ignores_cache(net, look_up):
@@ -237,7 +237,7 @@ def test_queries_local_name_server_on_loopback(net, job, addresses, more, domain
 
 
 def test_queries_local_name_server_on_internal_address_behind_nat(net, job, look_up):
-    """Loopback may be a resolver's."""
+    """A resolver may be listening on loopback."""
     outer = "198.51.100.99"
     configure(f"public_address {outer}")
     host(net, {outer: MX})
@@ -287,7 +287,7 @@ def test_fails_over_to_second_root_server(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.tamper[RESOLVER] = _as_resolved
     set_hints(f"{HINTS}. 1 NS b.root.test.\nb.root.test. 1 A {NOBODY}\n")
-    assert [look_up() for _ in range(6)] == [MX_RECORDS] * 6  # the first is chosen by lot
+    assert [look_up() for _ in range(6)] == [MX_RECORDS] * 6  # the first server is chosen at random
 
 
 def test_falls_back_to_resolver_after_two_root_failures(net, look_up, set_hints):
@@ -320,7 +320,7 @@ def test_queries_root_over_ipv6_without_ipv4(net, look_up, set_hints):
 
 
 def test_resolver_returning_only_errors_counts_as_down(net, job):
-    """So does a stub whose upstream is dead. Without a pool, this job tests nothing else."""
+    """Simulates a stub resolver with a dead upstream. Without a pool, the job tests only the resolver."""
     assert job("delegation", pools=[]) == {"pools": []}
     net.tamper[RESOLVER] = failing("SOA")
     assert job("delegation", pools=[]) == {"pools": []}
@@ -379,7 +379,7 @@ def test_bypasses_resolver_answers_from_hosts_file(net, job):
     [(RESOLVER, "250 Ok", True), (NOBODY, "250 Ok", False), (NOBODY, "450 No", True)],
 )
 def test_without_a_resolver_an_alert_goes_to_the_mx_first(net, job, resolver, reply, is_local):
-    """The local MTA would accept it, and could not deliver it."""
+    """The local MTA would accept the alert but be unable to deliver it."""
     configure(f"alert_to ana@{DOMAIN}", resolvers=resolver)
     host(net, {ONE: f"{MX}\nmail A {TWO}"})
     local, remote = [], []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which name meshd finds for its machine (SPEC 8.16), at scripted name servers."""
+"""HELO name selection (SPEC 8.16), against scripted name servers."""
 
 import json
 import shlex

@@ -40,7 +40,7 @@ def machine():
 
 @pytest.fixture
 def start():
-    """Returns a function that starts a process for the time of one test."""
+    """Returns a function that starts a process, which is killed after the test."""
     with contextlib.ExitStack() as stack:
 
         def start(*argv, **options):
@@ -73,7 +73,7 @@ def guard(build, start):
 
 
 def answering(address, port=25):
-    """Returns the names of the servers that get connections there."""
+    """Returns the names of the servers that accept connections on this address and port."""
 
     def connect():
         try:
@@ -125,7 +125,7 @@ def test_other_server_gets_the_port_if_the_relay_stays_down(guard, serve):
     serve("third", *WILDCARDS)
     wait_for_log("loaded")
     end(relay)
-    sandbox.write(f"{QUEUE}/pid/master.pid", f"{other.pid}\n")  # as if the id were used again
+    sandbox.write(f"{QUEUE}/pid/master.pid", f"{other.pid}\n")  # simulates PID reuse
     wait_for_log("removed: the relay has stopped")
     assert answering(IPV4) == {"other", "third"}
     serve("relay", *WILDCARDS)

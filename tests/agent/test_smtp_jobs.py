@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The SMTP jobs against scripted servers that lie, stall and flood. tests/mta has them with real MTAs."""
+"""The SMTP jobs against scripted servers that lie, stall and flood. See tests/mta for real MTAs."""
 
 import contextlib
 import email
@@ -50,7 +50,7 @@ def pin():
 
 @pytest.fixture
 def job(build):
-    """Returns a function that runs a job. It returns the result, or else the output as text."""
+    """Returns a function that runs a job and returns its JSON result, or else its raw output."""
 
     def run(name, text=None, /, **request):
         argv = (build.meshd, "--prefix", sandbox.SCRATCH, "--net", "test", "--job", name)
@@ -62,7 +62,7 @@ def job(build):
 
 @contextlib.contextmanager
 def serving(handle, address=OTHER, connections=1, port=25):
-    """Calls `handle` in a thread, with the first connections to the port."""
+    """Passes the first `connections` connections to `handle`, in a background thread."""
 
     def accept():
         for _ in range(connections):
@@ -75,7 +75,7 @@ def serving(handle, address=OTHER, connections=1, port=25):
 
 
 def scripted(changes, received=None):
-    """Returns a handler that answers by the longest matching prefix in REPLIES, after these changes."""
+    """Returns a handler that replies by longest prefix match in REPLIES, overridden by `changes`."""
     replies = {**REPLIES, **changes}
 
     def handle(connection):
@@ -97,7 +97,7 @@ def scripted(changes, received=None):
 
 
 def implicit_tls(handle):
-    """Returns a handler that demands our client certificate at the first byte, and then calls `handle`."""
+    """Wraps `handle` in implicit TLS that requires our client certificate."""
 
     def wrapped(connection):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -110,7 +110,7 @@ def implicit_tls(handle):
 
 
 def summary(result):
-    """Returns the status of a probe or a canary, and its reason, as one line. A failure is in brackets."""
+    """Formats a probe or canary result as one line, with any failure code in parentheses."""
     result.pop("size_limit", None)
     words = [f"({each['failure']})" if isinstance(each, dict) else each for each in result.values()]
     return " ".join(words).strip() + "\n"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether an SPF record lists our exits, and which record would, at scripted name servers."""
+"""Checking an SPF record for our exits and suggesting a corrected one, against scripted name servers."""
 
 import pytest
 

@@ -13,7 +13,7 @@ from tests.support.control import ControlSocket  # noqa: E402
 
 @pytest.fixture
 def blank(build):
-    """A server before `meshctl init`. Its prefix is short enough for the path of a socket."""
+    """A server before `meshctl init`. The prefix is short enough to fit in a Unix socket path."""
     with tempfile.TemporaryDirectory(prefix="meshctl-") as prefix:
         yield Server(build, prefix)
 

@@ -88,7 +88,9 @@ class Server:
         return {path.name: path.read_bytes() for path in self.etc.glob("*") if path.name != ".last-backup"}
 
     def stub_script(self, name, text):
-        """Switches to a share directory with only the library, the catalogues and the stubs, and adds one."""
+        """Adds a stub script, first switching to a share directory with only the library and message
+        catalogs.
+        """
         stubs = self.prefix / "share"
         if self.share != stubs:
             stubs.mkdir()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What holds for every command that edits the configuration."""
+"""Behavior common to all commands that edit the configuration."""
 
 import os
 import re
@@ -7,7 +7,7 @@ import re
 import pytest
 
 NOBODY = 65534
-needs_root = pytest.mark.sandbox(seconds=1)  # for a second user, which `namespaces` does not give
+needs_root = pytest.mark.sandbox(seconds=1)  # the `namespaces` marker provides only one user
 
 
 def test_preserves_comments_and_blank_lines(server):

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real doctor.sh and its checks, with stand-ins for the programs that they ask: a test that has no answer
-has neither passed nor failed."""
+"""Runs the real doctor.sh checks with stubbed tools. An inconclusive check must neither pass nor fail."""
 
 import json
 

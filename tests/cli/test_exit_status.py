@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`status`, `check` and `doctor` exit as monitoring plugins do, and `check` waits for its tests."""
+"""`status`, `check` and `doctor` use monitoring plugin exit codes."""
 
 import json
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl friend add and block, in a VPN that is the operator's own."""
+"""meshctl friend and block, with an externally managed VPN."""
 
 import json
 import re
@@ -132,7 +132,7 @@ def test_block_takes_a_key_or_its_prefix(server, key_line_of):
     server.ok("friend", "add", line)
     server.ok("block", key[:8])
     assert key in server.read("blocked")
-    server.ok("queue", "release", key[:8])  # as `block` has told her to
+    server.ok("queue", "release", key[:8])  # the command that `block` suggests
     assert server.read("blocked").endswith(" released\n")
     assert "rosa" in server.fails("block", "rosa", status=3)
     assert "own key" in server.refuses("block", server.key_line().split()[2])

@@ -197,7 +197,7 @@ def test_rejects_backup_truncated_between_files(server, build):
 
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGHUP])
 def test_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch, ending):
-    """The first tar unpacks into the private directory. This one notes where that is, and interrupts."""
+    """The tar wrapper logs the private directory that it unpacks into, then signals meshctl."""
     archive, tar, new = (
         server.prefix / "backup.tar",
         server.prefix / "tar",
@@ -209,7 +209,7 @@ def test_interrupted_restore_leaves_no_keys_behind(server, build, monkeypatch, e
     tar.chmod(0o755)
     monkeypatch.setenv("PATH", str(server.prefix), prepend=":")
 
-    handler = signal.signal(ending, signal.SIG_DFL)  # a job in the background inherits "ignore"
+    handler = signal.signal(ending, signal.SIG_DFL)  # background jobs inherit SIG_IGN
     status, _ = new.run("restore", archive)
     signal.signal(ending, handler)
     unpacked = (server.prefix / "tar.log").read_text().splitlines()[0]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""--json of the commands that need no meshd, and of errors. tests/e2e/test_log.py checks the others."""
+"""--json output for errors and for commands that work without meshd. See tests/e2e/test_log.py for the rest.
+"""
 
 import json
 

@@ -46,7 +46,7 @@ def test_publisher_that_leaves_relays_until_it_stops_publishing(server):
     ],
 )
 def test_keeps_relaying_while_friends_static_mx_may_point_here(server, daemon, pool, host, stays):
-    """Without a host the lookup fails, and what it has printed does not count."""
+    """If `host` is None, the lookup fails and its output must be ignored."""
     records = [{"preference": 1, "host": host}] if host else []
     answer = dict(domain="ana.example", status="ok", is_served_only_here=False, sts="absent", records=records)
     server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not host)}\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What meshctl finds out from this machine and from meshd, and what it tells its scripts and the shell."""
+"""How meshctl gets values from the system and meshd, and passes them to scripts and shell completion."""
 
 import json
 
@@ -12,7 +12,7 @@ POOL = "mx.libre.example"
 
 
 def variables(server, *names):
-    """Returns the values that a script gets, which are the same whether it is run or printed."""
+    """Returns the values of these script variables, checking that they are the same with --print."""
     for script in ("undo.sh", "setup/publisher.sh"):
         server.stub_script(script, "".join(f'echo "${{{name}?}}"\n' for name in names))
     printed = sandbox.run(

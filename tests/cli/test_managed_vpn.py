@@ -50,7 +50,7 @@ def tinc(blank):
 
 @pytest.fixture
 def ana(key_line_of):
-    """The first six fields of the key line of a member in such a VPN."""
+    """The first six key line fields for a member of a managed VPN."""
     line = key_line_of("ana")
     return line.replace("10.66.0.11", derived_address(line))
 
@@ -77,7 +77,7 @@ def test_block_removes_the_peer(blank, tinc, ana):
     assert f"{tinc}\n<remove-peer>\n<{derived_address(ana)}>\n" in blank.ok("block", ana.split()[2])
 
 
-@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
+@pytest.mark.namespaces(seconds=5)  # vpn.sh requires root
 def test_block_warns_when_removing_last_peer(build, blank, tinc, key_line_of):
     stubs = "systemctl() { :; }; sleep() { :; }"
     blank.stub_script("vpn.sh", f"{stubs}; share={build.share}; . $share/vpn.sh\n")
@@ -214,7 +214,7 @@ def monitor_writing(build, server, tinc, friend):
                 monitor.kill()
 
 
-@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
+@pytest.mark.namespaces(seconds=5)  # vpn.sh requires root
 def test_monitor_does_not_restore_blocked_peer(build, blank, tinc, ana):
     with monitor_writing(build, blank, tinc, ana):
         blank.ok("block", ana.split()[2])
@@ -222,12 +222,12 @@ def test_monitor_does_not_restore_blocked_peer(build, blank, tinc, ana):
     assert "ConnectTo" not in (tinc / "tinc.conf").read_text()
 
 
-@pytest.mark.namespaces(seconds=5)  # vpn.sh wants root
+@pytest.mark.namespaces(seconds=5)  # vpn.sh requires root
 def test_concurrent_monitor_and_friend_add_keep_host_files_separate(build, blank, tinc, ana, key_line_of):
     line = key_line_of("rosa")
     rosa = line.replace("10.66.0.11", derived_address(line))
     with monitor_writing(build, blank, tinc, ana):
-        blank.run("friend", "add", f"{rosa} 203.0.113.9 {TINC_KEY}")  # fails at last if there is no systemd
+        blank.run("friend", "add", f"{rosa} 203.0.113.9 {TINC_KEY}")  # the last step fails without systemd
     assert "203.0.113.8" in host_file_of(tinc, ana).read_text()
     assert "203.0.113.9" in host_file_of(tinc, rosa).read_text()
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshctl accepts each command that it prints, in each language, and each that the documents have.
+"""Every meshctl command in a message, translation or document must be valid.
 
-A command is to be typed if it begins a line, or follows a colon, a prompt or another command. One that a
-document only mentions, in backticks, may lack its arguments.
+A command must be complete if it starts a line or follows a colon, a prompt or another command. Inline
+mentions in backticks may omit arguments.
 """
 
 import ast
@@ -21,7 +21,7 @@ PROSE = re.compile(
     r"meshctl (cannot|has|no|shows|is|sets|key prints|\w+ (lists|shows|says|los|muestra|dice))\b"
 )
 
-# What an operator writes for a placeholder. Any other one becomes a word that is also a domain.
+# Sample values for placeholders. All other placeholders are replaced with a domain name.
 SAMPLES = {
     "ADDRESS|DIRECCIÓN": "203.0.113.5",
     "PORT|PUERTO|N|MESSAGES|MENSAJES|MIB": "2600",
@@ -33,7 +33,7 @@ SAMPLES = {
     "{handle}|FRIEND|AMIGO": "ana",
     "{as}": "",
 }
-# The same for a %s, by the words before it.
+# Sample values for %s, keyed by the preceding words.
 FORMAT_SAMPLES = {
     "setup": "relay",
     "set": "pool",
@@ -51,13 +51,13 @@ def catalogue_texts():
 
 
 def untranslated_texts():
-    """A remedy that is nothing but a command is in no catalogue."""
+    """Yields remedies that consist of just a command, which are not in the catalogs."""
     for path in (SOURCE / "cli").rglob("*.c"):
         yield from re.findall(r'(?<!_\()" *(meshctl [a-z][a-z -]*)"[,;]', sandbox.read(path))
 
 
 def screens():
-    """Only remedies: other lines are wrapped, and errors repeat what was typed."""
+    """Yields only remedies, because other lines are wrapped and errors echo invalid input."""
     for path in (SOURCE / "tests/cli/screens").glob("*.e[ns].txt"):
         yield from re.findall(r"(?<=:\n)(?: +(?:meshctl|systemctl) .*\n)+", sandbox.read(path))
 
@@ -92,8 +92,8 @@ def error_of(server, *words):
 
 
 def refusal_of(server, words):
-    """Returns why meshctl refuses these words, or "". Of all commands, only `config` gets to act."""
-    # The name of the net is checked after the command, its options and the number of its arguments.
+    """Returns meshctl's error for these arguments, or "". Only `config` commands are actually executed."""
+    # The network name is validated after the command, its options and the argument count.
     code, text = error_of(server, "--net", "-", *words)
     if code == "usage":
         return text

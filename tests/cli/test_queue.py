@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl queue`, and the commands that look at the queues first, with saved answers of meshd."""
+"""`meshctl queue` and other commands that inspect the queues, against canned meshd responses."""
 
 import json
 

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Golden screens: what meshctl prints for saved answers of meshd, in English and in Spanish.
+"""Golden screens: meshctl's English and Spanish output for canned meshd responses.
 
-    screens/status.json     the answer to `status` of a healthy server
-    screens/findings.json   one example of each diagnosis and warning; each is put into that answer
-    screens/facts.json      one example of each fact, as doctor.sh prints it
-    screens/views.json      the other screens: a command, and its "result" or what differs in "status"
-    screens/session.in      commands that one operator types in turn, while meshd does not run
-    screens/*.txt           the expected output
+screens/status.json     a healthy server's `status` response
+screens/findings.json   one example of each diagnosis and warning, inserted into that response
+screens/facts.json      one example of each fact, as printed by doctor.sh
+screens/views.json      other screens: a command with either a "result" or "status" overrides
+screens/session.in      commands that are run in sequence, without meshd
+screens/*.txt           the expected output
 
-After an intended change, regenerate the expected output, and read its diff:
+After an intentional change, regenerate the expected output and review the diff:
 
     UPDATE_SCREENS=1 pytest tests/cli/test_screens.py
 """
@@ -81,7 +81,7 @@ def render(server, daemon):
         assert done.returncode >= 0 and not done.stderr, done
         return done.stdout
 
-    # Without a driver, `members` adds no counts from the log of the MTA on the machine that runs the test.
+    # Remove the driver so that `members` does not read counts from the test machine's MTA log.
     server.stub_script("empty", "")
     return run
 
@@ -169,7 +169,7 @@ INJECTIONS = [
 
 @pytest.mark.parametrize("injection", INJECTIONS)
 def test_finding_fields_cannot_inject_into_remedy(render, injection):
-    """SPEC 12.2. Each finding also gets the fields of all others, and each field of a fact."""
+    """SPEC 12.2. Each finding is also tested with the fields of every other finding and fact."""
     examples = load("findings") + load("facts")
     texts = {name: injection for each in examples for name, value in each.items() if isinstance(value, str)}
     member = dict.fromkeys(("name", "handle", "key", "sponsor"), injection)
@@ -220,7 +220,7 @@ def test_alert_starts_with_finding_and_omits_untrusted_text(render):
 
 
 def test_alert_includes_full_remedy(render):
-    """A remedy that reads a new field of meshd's needs a row in the table of cli/render/alert.c."""
+    """If a remedy uses a new meshd field, add that field to the table in cli/render/alert.c."""
     warnings = [each for each in load("findings") if "sponsor" not in each.get("member", {})]
     answer = {
         **load("status"),

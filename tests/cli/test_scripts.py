@@ -14,7 +14,7 @@ def run_script(text):
 
 
 def pass_for_root(server):
-    """Call it after stub_script(), which gives the server scripts of its own."""
+    """Makes scripts believe that they run as root. Call this after stub_script()."""
     library = (server.share / "lib.sh").read_text(encoding="utf-8")
     (server.share / "lib.sh").unlink()
     server.stub_script("lib.sh", "id() { echo 0; }\n" + library)
@@ -122,7 +122,7 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
     def runs():
         return server.run("relay-config", "--if-changed")[1] == "ran\n"
 
-    def settles():  # a new quarter of an hour may cause one more run
+    def settles():  # crossing a quarter-hour boundary can cause one extra run
         return not runs() or not runs()
 
     queue, stamp = f"var/spool/meshd-relay/{NET}", server.prefix / f"run/meshd-relay-config.{NET}"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The script of `meshctl setup outbound`, with saved answers of meshd, and stubs for the machine's programs.
+"""The `meshctl setup outbound` script, with canned meshd responses and stubbed system tools.
 
-tests/e2e/test_outbound.py applies the printed lines to real servers.
+tests/e2e/test_outbound.py applies the printed settings to real servers.
 """
 
 import json
@@ -23,7 +23,7 @@ STUBS = {
     "nft": "cat nft",
     "ip": "cat ip",
     "postconf": '[ "$2" != "$failing_parameter" ] && { cat "postconf.$2" || :; }',
-    "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # each wait ends at once
+    "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # waits time out immediately
     "meshd": "cat >>requests; cat spf",
     "meshctl": 'case $1 in spf-line) exec "$real_meshctl" "$@" ;; esac; cat "answer.$4"',
 }
@@ -52,7 +52,7 @@ class Setup:
             (self.directory / name).write_text(content if isinstance(content, str) else json.dumps(content))
 
     def run(self, *arguments, script="setup/outbound.sh", **variables):
-        """Returns the output, and then the exit status. The files of mail servers are in our directory."""
+        """Returns the output followed by the exit status. Uses the test's mail server files."""
         share = Path(self.build.share)
         environment = {
             **dict.fromkeys(("pools", "home_host", "public4", "key"), ""),
@@ -178,7 +178,7 @@ def test_prints_no_server_settings_until_an_exit_works(setup, fault):
         ("mailu", "RELAYHOST=[169.254.25.25]:925\n  RELAYUSER=mesh\n  RELAYPASSWORD={}\n"),
         ("mailcow", "inline:{{[169.254.25.25]:925=mesh:{}}}, proxy:mysql:"),
         ("container", "address 169.254.25.25, port 925"),
-        ("exim", "address 127.0.0.25, port 925"),  # it lacks Debian's configuration
+        ("exim", "address 127.0.0.25, port 925"),  # without Debian's configuration
     ],
 )
 def test_prints_settings_for_each_server(setup, server, line):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `meshctl setup relay` reads and prints, for saved output of Docker, ss, nft and the server's test.
+"""`meshctl setup relay` with canned output from Docker, ss, nft and the mail server test.
 
-tests/hosts and tests/e2e/test_relay_setup.py make these changes at real servers.
+tests/hosts and tests/e2e/test_relay_setup.py apply the changes to real servers.
 """
 
 import json
@@ -17,7 +17,7 @@ ONLY_A_PROXY = {"ipv4": {"result": "failed", "cause": "proxy"}}
 
 @pytest.fixture
 def shell(build, tmp_path):
-    """Runs shell code after setup's functions. Each keyword names a program, and gives its output."""
+    """Runs shell code with the setup functions loaded. Each keyword argument stubs a program's output."""
 
     def run(code, report=None, **outputs):
         (tmp_path / "meshd.conf").touch()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What only a terminal shows: colour, and completion in real shells."""
+"""Features that need a terminal: color, and completion in real shells."""
 
 import json
 import os
@@ -34,7 +34,7 @@ def test_tab_completes(server, key_line_of, shell):
     home = server.prefix
     (home / "_meshctl").symlink_to(SOURCE / "cli/completion.zsh")
     (home / "saved.tar").touch()
-    # It completes for our server, and echoes every other command line.
+    # This wrapper forwards completion requests to the real meshctl and echoes all other commands.
     (home / "meshctl").write_text(
         f'#!/bin/sh\n[ "$1" != complete ] || exec {server.meshctl} --prefix {home} "$@"\n'
         'echo "<$*>" | tr "<>" "{}"\n'

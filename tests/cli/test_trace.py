@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl trace`, `queue` and `why ADDRESS`, on a saved message log and saved answers of relays."""
+"""`meshctl trace`, `queue` and `why ADDRESS`, with a canned message log and queue listings."""
 
 import json
 import time
@@ -26,7 +26,7 @@ def record(number, hours_ago, outcome, recipient="marta@luz.example"):
 
 @pytest.fixture
 def trace(server, daemon):
-    """A function that returns the states that `trace` finds. ana has one message; rosa is away."""
+    """A function that returns the states found by `trace`. ana has one message, and rosa is offline."""
     records = [
         record(1, 30, "delivered", "Marta+news@luz.example"),
         record(2, 4, "deferred"),

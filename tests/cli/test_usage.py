@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command line, and its agreement with the manual."""
+"""Command-line parsing, and consistency with the man pages."""
 
 import re
 

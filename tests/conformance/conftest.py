@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each test gets a meshd that has just started, and has no state."""
+"""Each test gets a freshly started meshd with no state."""
 
 import pytest
 
@@ -18,7 +18,7 @@ def vpn():
 
 @pytest.fixture
 def stopped(vpn, build):
-    """For a test that has something to do before the start."""
+    """A meshd that the test starts itself."""
     meshd = Meshd(build)
     yield meshd
     meshd.close()

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A bare meshd, and scripted members that talk to it with the second implementation's sessions.
+"""A bare meshd, and scripted members that connect to it using pymesh sessions.
 
-ana is the meshd under test. It has no MTA and no name server, so it starts in a moment, and each test gets a
-new one. Its friends are luz, paz and rosa; it blocks mal; eva and teo are unknown to it.
+ana is the meshd under test. Without an MTA or name server it starts quickly, so each test gets a new one. Its
+friends are luz, paz and rosa. It blocks mal and does not know eva or teo.
 """
 
 import contextlib
@@ -28,7 +28,7 @@ SECONDS = 90  # limit for any answer; it only matters when a test fails
 CLOSED = (session.Closed, ConnectionResetError, BrokenPipeError)
 HELLO = messages.Hello(1, 1, messages.features(messages.TYPES.values()), "scripted 1.0", POOLS)
 
-# luz and ana have the keys of the vectors (SPEC 14). luz's is lower than ana's, and paz's is higher.
+# luz and ana use the test vector keys (SPEC 14). The keys sort as luz < ana < paz.
 _NAMES = ("luz", "ana", "eva", "rosa", "mal", "paz", "teo")
 
 # One value of each msgpack format, most of them in an encoding that is not the shortest.
@@ -65,7 +65,7 @@ def packed_values(record):
 
 
 class Member:
-    """A scripted member. It says only what a test makes it say."""
+    """A scripted member, which sends nothing unless the test tells it to."""
 
     def __init__(self, name):
         number = _NAMES.index(name)
@@ -84,7 +84,7 @@ class Member:
         return self._seq
 
     def card(self, *friends, **values):
-        """Returns a new Signed card that names ana, or else these friends."""
+        """Returns a new Signed card that lists these friends (by default, ana)."""
         keys = frozenset(friend.key for friend in friends or [ANA])
         card = Card(self.key, self._next_seq(), self.name, self.address, PORT, friends=keys, pools=POOLS)
         return documents.sign(self.identity, card._replace(**values))
@@ -93,7 +93,7 @@ class Member:
         return documents.sign(self.identity, Beacon(self.key, self._next_seq())._replace(**values))
 
     def sign_packed(self, kind, values):
-        """Returns the bytes of a document with these packed values, be they valid or not."""
+        """Returns a signed document containing these packed values, which need not be valid."""
         pairs = (wire.pack(number) + value for number, value in enumerate(values))
         body = msgpack.Packer().pack_map_header(len(values)) + b"".join(pairs)
         return body + self.identity.sign(kind.CONTEXT, body)
@@ -103,7 +103,7 @@ LUZ, ANA, EVA, ROSA, MAL, PAZ, TEO = map(Member, _NAMES)
 
 
 class Claim(NamedTuple):
-    """Credentials that send any payload in the handshake."""
+    """Credentials that send an arbitrary handshake payload."""
 
     static: bytes
     payload: bytes
@@ -124,14 +124,14 @@ def vectors(name):
 
 
 class Peer(session.Session):
-    """A scripted member's end of a session. `received` has the messages that no test has taken yet."""
+    """A scripted member's end of a session. `received` holds the messages that the test has not consumed."""
 
     def __init__(self, connection, is_initiator):
         super().__init__(connection, is_initiator)
         connection.settimeout(SECONDS)
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.received = []
-        self._owed = []  # the keys of our last WANT that have no answer yet (SPEC 6.3)
+        self._owed = []  # unanswered keys from our last WANT (SPEC 6.3)
 
     def send_bytes(self, data, **options):
         with contextlib.suppress(wire.Malformed):
@@ -146,7 +146,7 @@ class Peer(session.Session):
         return message
 
     def expect(self, kind, is_wanted=lambda message: True):
-        """Takes the first message of this kind that `is_wanted`, and waits for it if need be."""
+        """Waits for and consumes the first message of this kind that satisfies `is_wanted`."""
         position = 0
         while True:
             if position == len(self.received):
@@ -158,9 +158,9 @@ class Peer(session.Session):
             position += 1
 
     def survives(self):
-        """Returns whether the session is still up after meshd has read all that we have sent.
+        """Returns whether the session is still up after meshd has processed everything we sent.
 
-        The answer to a WANT for a key that nobody has marks that point.
+        Synchronizes by sending a WANT for a random key and waiting for the answer.
         """
         answer = messages.Card(os.urandom(names.KEY_BYTES), b"")
         with contextlib.suppress(*CLOSED):
@@ -174,7 +174,7 @@ class Peer(session.Session):
         return False
 
     def take(self, kind):
-        """Takes all messages of this kind that meshd has sent by the time it has read ours."""
+        """Synchronizes with meshd, then consumes all received messages of this kind."""
         assert self.survives(), self.received[-2:]
         taken = [message for message in self.received if type(message) is kind]
         self.received = [message for message in self.received if type(message) is not kind]
@@ -187,7 +187,7 @@ class Peer(session.Session):
         self.send(messages.Card(card.body.key, card.data))
 
     def supply(self, card):
-        """Offers a card, and sends it once meshd asks for it. So meshd has noticed its author by then."""
+        """Offers a card and sends it when meshd requests it, which ensures that meshd knows its author."""
         self.send(messages.Have([CardVersion(card.body.key, *card.version)]))
         self.expect(messages.Want, lambda want: want.cards[0].key == card.body.key)
         self.send_card(card)
@@ -196,13 +196,13 @@ class Peer(session.Session):
         self.send(messages.Beacon(beacon.data, age_ms))
 
     def ask(self, member, version=NO_VERSION):
-        """Returns meshd's answer to a WANT for one card: its bytes, or none."""
+        """Requests one card with WANT. Returns its bytes, or b"" if meshd has no newer version."""
         self.take(messages.Card)
         self.send(messages.Want([CardVersion(member.key, *version)]))
         return [card.data for card in self.take(messages.Card) if card.key == member.key][-1]
 
     def expect_card(self, member, is_wanted):
-        """Asks until meshd has a card of this member that `is_wanted`. Returns it, Signed."""
+        """Polls until meshd's card for this member satisfies `is_wanted`. Returns the Signed card."""
 
         def current():
             card = (data := self.ask(member)) and documents.verify(Card, data)
@@ -211,7 +211,9 @@ class Peer(session.Session):
         return sandbox.wait_until(f"ana has the awaited card of {member.name}", current, SECONDS, 0.1)
 
     def expect_beacon(self, member, is_wanted=lambda beacon: True):
-        """Waits for a beacon of this member that `is_wanted`. Returns it, Signed, and its age."""
+        """Waits for a beacon from this member that satisfies `is_wanted`. Returns the Signed beacon and its
+        age.
+        """
 
         def matches(message):
             beacon = documents.verify(Beacon, message.data)
@@ -221,14 +223,14 @@ class Peer(session.Session):
         return documents.verify(Beacon, message.data), message.age_ms
 
     def last_words(self):
-        """Waits until meshd closes the connection. Returns the messages that no test has taken."""
+        """Waits until meshd closes the connection. Returns the unconsumed messages."""
         with contextlib.suppress(*CLOSED):
             while True:
                 self.received.append(self.receive())
         return self.received
 
     def refusal(self):
-        """Waits until meshd closes the connection. Returns the reason that it has given last of all."""
+        """Waits until meshd closes the connection. Returns the reason from its final REFUSE."""
         words = self.last_words()
         assert words and type(words[-1]) is messages.Refuse, words
         return Reason(words[-1].reason)
@@ -255,11 +257,13 @@ class Meshd:
         self.write("domains", "")
 
     def write(self, name, text):
-        """Replaces a file of the configuration."""
+        """Replaces a configuration file."""
         sandbox.write(f"{self._etc}/{name}", text)
 
     def set_friends(self, friends, blocked):
-        """Blocks first, so that a reload between the two writes takes nobody for a mere stranger."""
+        """Writes `blocked` first, so that a reload in between does not treat a blocked friend as just
+        unknown.
+        """
         self.write("blocked", "".join(f"{names.key_text(m.key)} {m.name}\n" for m in blocked))
         self.write(
             "friends", "".join(f"{m.name} {names.key_text(m.key)} {m.address} allowed\n" for m in friends)
@@ -273,7 +277,7 @@ class Meshd:
         sandbox.wait_until("ana listens", lambda: listening in sandbox.read("/proc/net/tcp"), interval=0.02)
 
     def stop(self):
-        """Stops it as an operator would, and fails unless it has lived until now."""
+        """Sends SIGTERM and checks that meshd exits cleanly."""
         self._process.terminate()
         assert self._process.wait(SECONDS) == 0
 
@@ -282,10 +286,10 @@ class Meshd:
         if self._process and self._process.returncode is None:
             self.stop()
 
-    # --- what its operator sees ---
+    # --- control socket and log ---
 
     def query(self, command, *arguments):
-        """Returns the result of a command of doc/dev/control-protocol.md."""
+        """Runs a control command (doc/dev/control-protocol.md) and returns its result."""
         with socket.socket(socket.AF_UNIX) as control:
             control.connect(f"{self._run}/control.sock")
             control.sendall(json.dumps({"command": command, "arguments": arguments}).encode() + b"\n")
@@ -293,11 +297,11 @@ class Meshd:
                 return json.load(answer)["result"]
 
     def members(self):
-        """Returns {name: entry} of those whom it admits, but for itself."""
+        """Returns {name: entry} for the admitted members other than ana."""
         return {entry["name"]: entry for entry in self.query("members") if not entry["is_self"]}
 
     def wait_for_log(self, *words):
-        """Waits for a line of the log that has all these words. Returns it."""
+        """Waits for and returns a log line that contains all these words."""
 
         def line():
             lines = sandbox.read(self.LOG).splitlines()
@@ -313,8 +317,8 @@ class Meshd:
     def connect(self, member):
         """Returns a Peer before its handshake.
 
-        Only a member's first connection comes from its own address, since meshd limits the rate of each
-        address (doc/dev/limits.md). It does not care about them otherwise (SPEC 5.1).
+        Only a member's first connection uses its own address, because meshd rate-limits each source address
+        (doc/dev/limits.md). The source address is otherwise irrelevant (SPEC 5.1).
         """
         source = str(next(self._spare_addresses)) if member in self._callers else member.address
         self._callers.add(member)
@@ -337,15 +341,15 @@ class Meshd:
         return peer
 
     def listen(self, member, address=None, port=PORT):
-        """Returns a socket at which a member waits for meshd's calls."""
+        """Returns a socket that listens for meshd's connections to this member."""
         listener = self._sockets.enter_context(socket.create_server((address or member.address, port)))
         listener.settimeout(SECONDS)
         return listener
 
     def answer(self, listener, credentials):
-        """Returns a Peer after the handshake of meshd's next call. It has yet to accept or refuse."""
+        """Completes the handshake on meshd's next connection. The caller must then send PING or REFUSE."""
         while True:
             peer = Peer(self._sockets.enter_context(listener.accept()[0]), is_initiator=False)
-            with contextlib.suppress(*CLOSED):  # a call that meshd has given up meanwhile
+            with contextlib.suppress(*CLOSED):  # meshd already abandoned this connection
                 peer.shake_hands(credentials)
                 return peer

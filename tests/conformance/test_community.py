@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The second implementation lives in a community of real servers, as a home, a relay and a publisher.
+"""Interoperability of pymesh with real servers, as a home, a relay and a publisher.
 
 member  software  role                 friends
 ana     meshd     relay, publisher     luz, hugo, rita
@@ -7,7 +7,7 @@ luz     meshd     home                 ana, rita
 hugo    pymesh    home                 ana, rita
 rita    pymesh    relay, publisher     ana, luz, hugo
 
-The pool is delegated to ana alone. rita only writes her copy of it.
+The pool is delegated only to ana. rita just writes a zone file.
 """
 
 import shlex
@@ -106,7 +106,7 @@ def rcpt(community, relay, recipient):
 
 
 def send_through(community, relay, recipient):
-    """Sends a message from outside to one relay, once that accepts it. Returns a word of its text."""
+    """Sends an external message to a relay, retrying until accepted. Returns a unique word in its body."""
     word = f"through-{relay}-{time.monotonic_ns()}"
 
     def send():
@@ -206,7 +206,7 @@ def records_of(text):
 
 
 def test_both_publishers_compute_the_same_zone(community):
-    """SPEC 10.2 to 10.5, 11.1 to 11.3: but for the names that lead to the publisher itself."""
+    """SPEC 10.2 to 10.5, 11.1 to 11.3: except for names that point to the publisher itself."""
     without_relays = community.mx("rita").partition(".")[0]
     own = {("*", "A"), ("*", "TLSA"), (without_relays, "A"), (f"_25._tcp.{without_relays}", "TLSA")}
 
@@ -246,7 +246,7 @@ def test_both_relays_queue_while_home_is_down(community):
 
 
 def test_no_protocol_errors_were_logged(community):
-    """SPEC 5.8: pymesh logs each error that it finds or is told of."""
+    """SPEC 5.8: pymesh logs every error that it detects or receives."""
     for name in ("hugo", "rita"):
         for complaint in ("protocol error", "invalid document", "reports an error", "Traceback"):
             assert complaint not in community.log(name)

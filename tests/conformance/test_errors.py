@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd on the wire: each line of the table of errors (SPEC 5.8), and the bounds at which they begin."""
+"""meshd on the wire: every row of the error table (SPEC 5.8), and the limits that trigger the errors."""
 
 import pytest
 
@@ -15,7 +15,7 @@ DOMAIN = "luz.example"
 
 
 def assert_protocol_error(peer, what=None):
-    """meshd has sent ERROR and REFUSE 5 as its last words."""
+    """Asserts that meshd sent ERROR and REFUSE 5 and then closed the connection."""
     words = peer.last_words()[-2:]
     assert [type(word) for word in words] == [messages.Error, messages.Refuse], what
     assert words[0].text and words[1].reason == Reason.PROTOCOL_ERROR, what
@@ -95,7 +95,7 @@ def _listing(**values):
     return messages.QueueList(0, False, 1, [messages.Envelope("", 0, "", "", 0, "")._replace(**values)])
 
 
-# name: the greatest value that is allowed, and a function that makes a message of it.
+# name: (maximum allowed value, function that builds a message from a value)
 BOUNDS = {
     "entries of a list": (512, lambda n: messages.Have([CardVersion(EVA.key, *NO_VERSION)] * n)),
     "entries of WANT": (32, lambda n: messages.Want([CardVersion(EVA.key, *NO_VERSION)] * n)),
@@ -230,7 +230,7 @@ INVALID_CARDS = {
 
 @pytest.mark.parametrize("name", INVALID_CARDS)
 def test_signed_invalid_card_is_dropped_reported_and_logged(ana, name):
-    """SPEC 4.3, 4.4, 5.8: the session goes on, and the card freezes nothing."""
+    """SPEC 4.3, 4.4, 5.8: the session continues, and a valid card is still accepted afterward."""
     luz, valid = ana.open(LUZ), LUZ.card()
     luz.send_card(INVALID_CARDS[name]())
     assert len(luz.errors()) == 1
@@ -250,7 +250,7 @@ def test_signed_invalid_beacon_is_dropped_and_reported(ana):
 
 
 def test_silently_drops_unwanted_documents(ana):
-    """SPEC 5.8, 7.3: the document of an unknown or blocked author even if it is forged."""
+    """SPEC 5.8, 7.3: this includes forged documents from unknown or blocked authors."""
     luz, old, current = ana.open(LUZ), LUZ.card(), LUZ.card(ANA, MAL)
     luz.send_card(current)
     for card in (old, current, EVA.card(), MAL.card(LUZ)):
@@ -270,7 +270,7 @@ def test_silently_drops_unwanted_documents(ana):
     "file, kind, author", [("cards", Card, LUZ), ("beacons", Beacon, ANA)], ids=["cards", "beacons"]
 )
 def test_rejects_invalid_document_vectors(ana, file, kind, author):
-    """SPEC 4.2, 5.8. The beacons have ana's own key, and are older than her own, so luz signs them anew."""
+    """SPEC 4.2, 5.8. The beacon vectors use ana's key and would be stale, so luz re-signs them."""
     for name, (verdict, data) in vectors(file).items():
         if verdict == "valid" or documents.author_of(data) != author.key:
             continue

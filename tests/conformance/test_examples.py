@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The examples of SPEC.md, read from that text, are what the second implementation computes."""
+"""Extracts the examples from SPEC.md and checks them against pymesh."""
 
 import re
 import subprocess
@@ -23,7 +23,7 @@ def rule(number):
 
 
 def table_of(number):
-    """Returns the cells of a rule's only table, without its head."""
+    """Returns the cells of the only table in a SPEC section, without the header."""
     return [line.split("|")[1:-1] for line in rule(number).splitlines() if line.startswith("|")][2:]
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd on the wire, with a peer of a later version (SPEC 13)."""
+"""meshd on the wire, with a peer running a future version (SPEC 13)."""
 
 import pytest
 
@@ -57,7 +57,7 @@ def test_documents_with_future_values_are_used_and_forwarded_unchanged(ana):
 
 
 def test_message_of_an_unknown_type_is_ignored_without_being_read(ana):
-    """SPEC 13.2: also one with a new kind of document, which is not passed on."""
+    """SPEC 13.2. A new kind of document in such a message is not forwarded."""
     luz, paz = ana.open(LUZ), ana.open(PAZ)
     document = LUZ.key + LUZ.identity.sign(b"correomesh later", LUZ.key)
     for number in (0, 62, 63, 64, 255, 2**32, 2**64 - 1):

@@ -18,7 +18,7 @@ def offer(*cards):
 
 
 def twins(make):
-    """Returns two documents with one `seq`, the one with the lower hash first. `make` is card or beacon."""
+    """Returns two documents with the same `seq`, lower hash first. `make` is Member.card or Member.beacon."""
     seq, flag = documents.now_ms() + 1000, "dynamic" if make.__name__ == "card" else "full"
     return sorted((make(seq=seq, **{flag: value}) for value in (False, True)), key=lambda each: each.version)
 
@@ -173,7 +173,7 @@ def test_beacons_with_equal_seq_converge_on_higher_hash(ana):
 
 @pytest.mark.parametrize("ahead_ms", [86_400_000, 2**62 - 1000], ids=["a-day-ahead", "at-the-limit"])
 def test_supersedes_newer_document_signed_with_its_key(ana, ahead_ms):
-    """SPEC 4.3: and the new `seq` is one that others accept."""
+    """SPEC 4.3. The new `seq` must be acceptable to other members."""
     luz, seq = ana.open(LUZ), documents.now_ms() + ahead_ms
     luz.send_card(ANA.card(LUZ, seq=seq, name="clone"))
     card = luz.expect_card(ANA, lambda card: card.body.seq > seq)
@@ -184,7 +184,7 @@ def test_supersedes_newer_document_signed_with_its_key(ana, ahead_ms):
 
 
 def test_fetches_and_supersedes_newer_copy_of_its_card(ana):
-    """SPEC 4.3, 12.1: so a member that has lost its state learns its last `seq`."""
+    """SPEC 4.3, 12.1. This is how a member recovers its last `seq` after losing its state."""
     luz, lost = ana.open(LUZ), ANA.card(LUZ, seq=documents.now_ms() + 86_400_000)
     luz.supply(lost)
     luz.expect_card(ANA, lambda card: card.version > lost.version)
@@ -204,11 +204,11 @@ def test_eventually_accepts_newest_document_in_flood(ana):
 
 
 def test_member_is_admitted_only_if_both_cards_agree(ana):
-    """SPEC 7.1, 7.3: eva is a candidate at first, and introduces nobody."""
+    """SPEC 7.1, 7.3: eva starts as a candidate, so she cannot introduce teo."""
     luz, one_sided, of_teo = ana.open(LUZ), EVA.card(TEO), TEO.card(EVA)
     luz.send_card(LUZ.card(ANA, EVA))
     luz.supply(one_sided)
-    time.sleep(1)  # for meshd to take in what the card says
+    time.sleep(1)  # let meshd process the card
     luz.send_card(of_teo)
     assert (luz.ask(EVA), luz.ask(TEO)) == (one_sided.data, b"")
     assert not {"eva", "teo"} & ana.members().keys()
@@ -235,7 +235,7 @@ def test_does_not_forward_candidate_documents_until_admitted(ana):
 
 
 def test_blocked_key_is_not_admitted_and_cannot_introduce_members(ana):
-    """SPEC 7.1: teo, whom the same card introduces, is."""
+    """SPEC 7.1. teo, who is listed in the same card, is admitted."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, MAL, TEO))
     luz.supply(TEO.card(LUZ))
@@ -247,7 +247,7 @@ def test_blocked_key_is_not_admitted_and_cannot_introduce_members(ana):
 
 
 def test_rejects_forwarded_card_from_another_community(ana):
-    """SPEC 4.4: one without a pool does."""
+    """SPEC 4.4. A card without a pool is accepted."""
     luz = ana.open(LUZ)
     luz.send_card(LUZ.card(ANA, EVA, TEO))
     luz.supply(EVA.card(LUZ, pools=frozenset(["mx.other.example"])))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A real home on the wire: meshd and its ingress, between scripted relays and a scripted mail server.
 
-Here ana is the home. Nothing is arranged behind the protocol's back: she selects luz and paz because of
-their cards, and they find her port and her pin in hers. rosa is a friend who does not relay.
+ana is the home, and everything is set up through the protocol. She selects luz and paz based on their cards,
+and they read her port and pin from hers. rosa is a friend who does not relay.
 """
 
 import os
@@ -105,7 +105,7 @@ def deliver(client, source="REMOTE"):
 
 
 def relayed(server):
-    """Returns the deliveries without meshd's own: a quarantine notice can come at any time."""
+    """Returns the deliveries except meshd's quarantine notices, which can arrive at any time."""
     return [each for each in server.deliveries if b"\nFrom: meshd <meshd@" not in each.messages[0]]
 
 
@@ -127,7 +127,7 @@ def test_drops_non_relays_without_greeting(home):
 
 
 def test_authenticates_by_key_only(home):
-    """SPEC 9.1: not the source address, and not SNI."""
+    """SPEC 9.1: the source address and SNI are ignored."""
     with smtp.Client(ANA.address, home.card.home_port, EVA.address) as client:
         assert client.start_tls(home.keys[LUZ], "anything.example") == home.card.home_pins[0]
         assert client.reply().code == 220
@@ -243,7 +243,7 @@ def test_replies_only_after_mail_server(home, server):
 
 
 def test_xforward_applies_to_one_transaction(home, server):
-    """SPEC 9.3, 9.4: after it, the public address in the relay's card stands in."""
+    """SPEC 9.3, 9.4: the next transaction falls back to the public address in the relay's card."""
     with home.session() as client:
         assert client.command(f"XFORWARD ADDR={CLIENT} LATER=1", "XFORWARD HELO=mx+2Dout.example").is_positive
         assert [client.submit(SENDER, MARTA, CONTENT).code for _ in range(2)] == [250, 250]
@@ -276,11 +276,11 @@ def test_accepts_canary_without_passing_it_to_mail_server(home, server):
     assert not any("mesh-canary" in command for each in server.dialogues for command in each.commands)
 
 
-# --- the end of a relay ---
+# --- former relays ---
 
 
 def test_former_relay_stays_admitted_until_it_is_blocked(home):
-    """SPEC 9.1: then also in a session that is open."""
+    """SPEC 9.1. Blocking also applies to open sessions."""
     paz = home.announce(PAZ, relays=False)
     paz.expect_card(ANA, lambda card: names.key16(PAZ.key) not in card.body.selected)
     time.sleep(2)

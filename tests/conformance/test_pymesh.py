@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The second implementation against the vectors, which it has had no part in making."""
+"""Checks pymesh against the independently generated test vectors."""
 
 import socket
 

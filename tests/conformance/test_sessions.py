@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd on the wire: the handshake, refusals, and which of two sessions stays."""
+"""meshd on the wire: the handshake, refusals and duplicate sessions."""
 
 import os
 import select
@@ -137,14 +137,14 @@ def test_friends_friend_is_admitted_but_gets_no_session(ana):
 
 @pytest.mark.parametrize("features", [messages.features(messages.MANDATORY), 0])
 def test_sends_only_messages_that_peer_supports(ana, features):
-    """SPEC 5.3: here, ERROR. PING and REFUSE come whatever the features say."""
+    """SPEC 5.3: ERROR is omitted here. PING and REFUSE are sent regardless of the feature bits."""
     luz = ana.open(LUZ, features=features)
     luz.send_bytes(b"\x90")
     assert luz.refusal() == Reason.PROTOCOL_ERROR
     assert {type(message) for message in luz.received} <= set(messages.MANDATORY)
 
 
-# --- a session that is up ---
+# --- established sessions ---
 
 
 def test_session_ends_when_the_friendship_does(ana):
@@ -201,7 +201,7 @@ def test_initiator_requires_ping_first(stopped):
 
 
 def test_initiator_hides_identity_from_unexpected_key(stopped):
-    """SPEC 5.2: not even another friend."""
+    """SPEC 5.2: even if the key belongs to another friend."""
     listener = stopped.listen(LUZ)
     stopped.start()
     with listener.accept()[0] as connection, pytest.raises(CLOSED):
@@ -248,7 +248,7 @@ def test_newer_session_from_same_initiator_wins(ana):
 
 
 def dialled_by_meshd(stopped, member):
-    """Returns a session that meshd has initiated, and that still waits for the member's PING."""
+    """Returns a session initiated by meshd that is still waiting for the member's PING."""
     listener = stopped.listen(member)
     stopped.start()
     return stopped.answer(listener, member.credentials)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meshd on the wire, in real time. A busy machine makes it late, so only what comes too early fails here."""
+"""meshd's timers in real time. Load can delay them, so only lower bounds are checked."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -49,4 +49,4 @@ def test_each_refusal_makes_the_initiator_back_off(stopped):
 
     with ThreadPoolExecutor() as threads:
         pauses = list(threads.map(last_pause, ways))
-    assert min(pauses) > 3, pauses  # 8 s, less what meshd may take off at random
+    assert min(pauses) > 3, pauses  # 8 s minus jitter

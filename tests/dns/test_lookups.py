@@ -16,7 +16,7 @@ pytestmark = pytest.mark.sandbox(seconds=30)
 DAY = 86400
 TRUE_MX, FORGED_MX = "mail.true.example", "mail.thief.example"
 
-# As the milter does it.
+# Reports a deferred domain the same way as the milter.
 REPORT_DEFERRED = f"""
 import socket, sys
 milter = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -26,7 +26,7 @@ milter.sendto(sys.argv[1].encode(), "/var/lib/meshd/{NET}/tables/milter/deferred
 
 @pytest.fixture(scope="module")
 def world(build):
-    """ana looks up. The machines `hoster` and `thief` can each run an NSD."""
+    """ana performs the lookups. The machines `provider` and `thief` can each run NSD."""
     community = Community(build, "bridge")
     community.join("ana", 11)
     community.add_machine("hoster", 20, "bridge")
@@ -43,7 +43,7 @@ def serve(machine, zone, records):
 
 
 def delegate(world, zone, **servers):
-    """Delegates a zone below .example to NAME.ZONE at ADDRESS, for each NAME=ADDRESS, in place of others."""
+    """Delegates a zone under .example to NAME.ZONE for each NAME=ADDRESS, replacing all other delegations."""
     records = [f"ns.example. A {REGISTRAR}"]
     for name, address in servers.items():
         records += [f"{zone}. {DAY} NS {name}.{zone}.", f"{name}.{zone}. {DAY} A {address}"]
@@ -171,7 +171,7 @@ def test_reports_deferred_domains_whose_mx_points_here(world):
     serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
     delegate(world, "shop.example", ns=hoster.public)
     directory = f"/var/lib/meshd/{NET}/tables/milter"
-    ana.sh(f"install -d -o meshd -g meshd-milter -m 2750 {directory}")  # as a relay has it
+    ana.sh(f"install -d -o meshd -g meshd-milter -m 2750 {directory}")  # as on a relay
     wait_until("meshd has the socket", lambda: ana.sh(f"find {directory} -type s -perm 660"))
     as_nobody = ("runuser", "-u", "nobody", "--", "/usr/bin/python3", "-c", REPORT_DEFERRED, "shop.example")
     assert "PermissionError" in ana.run(*as_nobody, check=False)

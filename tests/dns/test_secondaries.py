@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 UNITS = {"ana": "nsd", "rosa": "knot", "paz": "named", "luz": "pdns"}
 MESHD = f"meshd@{NET}"
 XFR_PORT = 42
-PRIMARY = ("-p", str(XFR_PORT))  # dig's options to ask meshd, and not the name server
+PRIMARY = ("-p", str(XFR_PORT))  # dig options to query meshd instead of the name server
 KEY16_LENGTH = 16
 BY_PUBLISHER = ("SOA", "DNSKEY", "RRSIG", "NSEC3", "TLSA")  # types whose records differ while there is no DS
 STAND_IN_PRIMARY_CONF = f"""server:
@@ -45,7 +45,7 @@ zone:
 @pytest.fixture(scope="module")
 def c(build):
     community = Community(build, "bridge")
-    community.delegation = {}  # name: the records for the parent zone that its `setup publisher` has printed
+    community.delegation = {}  # name -> parent zone records printed by `setup publisher`
     community.common_records = []  # common_records() of every publisher, once all are delegated
     return community
 
@@ -69,7 +69,7 @@ def serial(machine, *options, zone=POOL):
 
 
 def saved_serial(machine):
-    """Returns the serial that NSD serves. Fails until it has written that copy, which takes it seconds."""
+    """Returns the serial that NSD serves. Fails for a few seconds, until NSD has saved that version."""
     served = serial(machine)
     machine.sh(f"grep -q {served} /var/lib/nsd/{POOL}.zone")
     return served
@@ -83,7 +83,7 @@ def records(machine, *options, zone=POOL):
 
 
 def common_records(machine):
-    """Returns meshd's records but those of members' names, which change while members select relays."""
+    """Returns meshd's records except members' MX names, which change during relay selection."""
     return [
         record
         for record in records(machine, *PRIMARY)
@@ -123,7 +123,9 @@ def has_warning(c, name, code):
 
 
 def install_powerdns(machine):
-    """Follows its README.Debian. It cannot start beside the stub yet, so setup goes by what is installed."""
+    """Follows README.Debian. PowerDNS cannot start alongside the stub yet, so setup must detect it by its
+    files.
+    """
     for program in ("nsd", "knotd", "named"):
         machine.sh(f"mount --bind /dev/null /usr/sbin/{program}")
     machine.sh(
@@ -184,7 +186,7 @@ def test_each_secondary_serves_signatures_and_denials_that_verify(c):
 
 
 def test_changes_propagate_promptly(c):
-    """NOTIFY does that; the SOA's refresh would take up to a minute. The bound allows for a busy machine."""
+    """Relies on NOTIFY, since an SOA refresh takes up to a minute. The limit allows for a busy machine."""
     published, lag, waiting = {}, dict.fromkeys(UNITS, 0), dict(c.members)
 
     def are_all_served():
@@ -207,7 +209,7 @@ def test_changes_propagate_promptly(c):
 
 
 def test_knot_and_bind_stay_in_sync_with_a_full_disk(c):
-    """A stale copy can name an address that a relay has lost. NSD and PowerDNS need their disk."""
+    """A stale zone could list a relay's former address. NSD and PowerDNS cannot update on a full disk."""
     directories = "/var/lib/meshd /var/lib/knot /var/cache/bind"
     machines = [c["rosa"], c["paz"]]
 
@@ -246,7 +248,7 @@ def test_primary_answers_only_for_the_pool_and_only_on_loopback(c):
 
 
 def test_secondaries_keep_serving_without_meshd(c):
-    """Also after a restart. No other user can take meshd's port meanwhile."""
+    """This holds even after they restart. Unprivileged users cannot bind meshd's port in the meantime."""
     bind = f'import socket; socket.create_server(("127.0.0.1", {XFR_PORT}))'
     control_meshd("stop", c.members.values())
     for name, machine in c.members.items():
@@ -280,7 +282,7 @@ def test_isolated_publisher_waits_a_minute_before_serving(c):
 
 
 def test_serial_from_the_future_is_overtaken(c):
-    """A wrong clock or another primary leaves one. Two secondaries start only after meshd."""
+    """A wrong clock or another primary can cause this. Two of the secondaries start after meshd."""
     future = int(time.time()) + 10 * 86400
     zone = "\n".join(ask(c["ana"], *PRIMARY, POOL, "AXFR")[1:-1])
     control_meshd("stop", c.members.values())
@@ -289,7 +291,7 @@ def test_serial_from_the_future_is_overtaken(c):
             "/etc/future/zone", f"$ORIGIN {POOL}.\n@ 60 SOA a b {future} 60 30 2419200 60\n{zone}\n"
         )
         machine.write("/etc/future/nsd.conf", STAND_IN_PRIMARY_CONF)
-        shutil.copy("/usr/sbin/nsd", machine.path("/etc/future"))  # luz's is hidden
+        shutil.copy("/usr/sbin/nsd", machine.path("/etc/future"))  # nsd is masked on luz
         machine.sh("/etc/future/nsd -c /etc/future/nsd.conf")
     for name, machine in c.members.items():
         wait_until(f"{UNITS[name]} has the future serial", lambda m: serial(m) == future, machine)
@@ -325,7 +327,7 @@ def test_no_name_disappears_when_meshd_loses_its_disk(c):
 
 
 def test_publisher_is_restored_from_its_backup(c):
-    """Of luz only the file of `meshctl backup` is left. PowerDNS is installed anew."""
+    """Only luz's backup file survives, and PowerDNS is reinstalled."""
     luz = c["luz"]
     luz.sh("meshctl backup /var/home/copy")
     luz.sh(f"systemctl stop {MESHD} pdns")
@@ -387,7 +389,7 @@ def corrected_delegation(advice):
         replacement = re.search("Use: (.*)", verdict)
         if (
             "Delete the" in verdict or "Contact its operator" in verdict
-        ):  # who answers that it has no such zone
+        ):  # the operator confirms that the server lacks the zone
             continue
         if replacement and " " not in replacement[1]:  # a host name
             corrected.add(f"{POOL}. NS {replacement[1]}")
@@ -410,7 +412,7 @@ def test_setup_reports_each_delegation_mistake(c):
 
 
 def test_one_server_may_hold_the_pool_and_its_parent(c):
-    """It answers with the pool's own NS set. So the publisher beside it transfers the parent zone."""
+    """Such a server returns the pool's own NS set, so the local publisher has to transfer the parent zone."""
     paz, delegation = c["paz"], c.delegation["paz"] + c.delegation["luz"]
 
     def serve_parent(transfer_to):

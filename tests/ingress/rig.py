@@ -32,7 +32,7 @@ ETC = Path("/etc/meshd/test")
 VAR = Path("/var/lib/meshd/test")
 STATE = Path("/var/lib/meshd-ingress/test")
 STATUS, SAVED_STATUS = Path("/run/meshd-ingress/test/status.json"), STATE / "status.json"
-HANG_UP = object()  # in place of a reply of the scripted server
+HANG_UP = object()  # a scripted reply that closes the connection
 CLONE_NEWNET = 0x40000000
 # What Docker sets up for `-p 26:25`, without its proxy.
 CONTAINER = """
@@ -51,7 +51,7 @@ test_networks 198.51.100.0/24 203.0.113.0/24 2001:db8::/32
 
 
 def key_text(name):
-    """Returns a well-formed KEY that follows from a name."""
+    """Derives a well-formed KEY from a name."""
     key = hashlib.sha256(name.encode()).digest()
     checksum = hashlib.blake2b(b"correomesh key line" + key, digest_size=32).digest()[:4]
     return base64.b32encode(key + checksum).decode().rstrip("=").lower()
@@ -71,7 +71,7 @@ def evidence():
 
 
 def probe_again(home):
-    """Has a whole round of probes run, as `meshctl check` does."""
+    """Triggers a full round of probes, like `meshctl check`, and waits for it."""
     now_ms = int(time.time() * 1000)
     home.admit(until=0)
     sandbox.wait_until("a new round has ended", lambda: evidence()["probed_ms"] >= now_ms, interval=0.02)
@@ -90,7 +90,7 @@ class Certificate:
 
 @dataclass
 class Dialogue:
-    """What the scripted server has seen on one connection."""
+    """What the scripted server received on one connection."""
 
     client: str
     connection: socket.socket
@@ -108,7 +108,7 @@ class _Handler(socketserver.StreamRequestHandler):
         return reply
 
     def read_message(self):
-        """Ends at a dot between any line ends, as the most careless server would."""
+        """Accepts a dot between any kind of line endings as the end of data, like a very lax server."""
         lines = []
         while (line := self.rfile.readline()) and line.strip(b"\r\n") != b".":
             lines.append(line)
@@ -117,7 +117,7 @@ class _Handler(socketserver.StreamRequestHandler):
     def finish(self):
         super().finish()
         if isinstance(self.request, ssl.SSLSocket):
-            self.request.close()  # the server knows only the plain socket
+            self.request.close()  # socketserver only closes the underlying socket
 
     def handle(self):
         self.client = self.client_address[0].removeprefix("::ffff:")
@@ -149,7 +149,7 @@ class _Handler(socketserver.StreamRequestHandler):
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """`replies` maps the start of a command, "greeting" or "." to a reply, or to a function for it."""
+    """`replies` maps a command prefix, "greeting" or "." to a reply or a function that returns one."""
 
     address_family = socket.AF_INET6
     allow_reuse_address = daemon_threads = True
@@ -195,7 +195,7 @@ def remove_container(server):
 
 
 class Relay:
-    """A connection to the ingress. A reply is its last line, and empty once the connection is closed."""
+    """A connection to the ingress. Methods return the last line of the reply, or "" after a disconnect."""
 
     def __init__(self, certificate, source=ANA_VPN, helo="mail.ana.test", resume=None):
         """`resume` is an earlier Relay, whose TLS session is to be resumed."""
@@ -259,7 +259,7 @@ class Relay:
 
 
 class Home:
-    """luz, with the domain luz.test and the relay ana. rosa is a friend, but no relay."""
+    """luz, with the domain luz.test and the relay ana. rosa is a friend but not a relay."""
 
     def __init__(self, programs):
         self.program = programs.path("agent/meshd-ingress")
@@ -354,7 +354,7 @@ class Home:
 
     @staticmethod
     def occupant():
-        """Returns the key of the relay that occupies the server, by status.json."""
+        """Returns the key of the relay that is tying up the mail server, according to status.json."""
         return json.loads(STATUS.read_text())["occupant"]["relay"]
 
     def outcomes(self):

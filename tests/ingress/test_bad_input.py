@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lying relay, a flood, a full disk and a crash: nothing reaches an outsider, and nothing is lost."""
+"""A lying relay, a flood, a full disk or a crash must not cause open relaying or lose mail."""
 
 import os
 import socket
@@ -181,7 +181,7 @@ def test_flood_evicts_only_its_own_messages(home, server):
 
 @pytest.fixture
 def real_disk(home, build):
-    """Puts the quarantine on the disk of the build directory, where a sync has to wait."""
+    """Moves the quarantine to the build directory's disk, where fsync actually blocks."""
     with tempfile.TemporaryDirectory(dir=os.path.dirname(build.ingress)) as directory:
         home.stop()
         sandbox.run("mount", "--bind", directory, rig.STATE / "quarantine")
@@ -192,7 +192,7 @@ def real_disk(home, build):
 
 @pytest.mark.sandbox(seconds=20)
 def test_multi_recipient_message_is_stored_synced_and_counted_once(home, server, real_disk):
-    """SPEC 9.7. The ingress sleeps in each sync, and serves nobody meanwhile."""
+    """SPEC 9.7. Each fsync blocks the whole ingress."""
 
     def sleeps():
         status = sandbox.read(f"/proc/{home.process.pid}/status")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whom the ingress admits, what the home's server sees, and what becomes of its replies (SPEC 9)."""
+"""Relay admission, delivery to the mail server, and handling of its replies (SPEC 9)."""
 
 import json
 import socket
@@ -193,7 +193,7 @@ def test_quarantines_rejected_queued_message(home, server, step):
 
 
 def test_defers_while_server_rejects_postmaster(home, server):
-    home.wait_for_first_probes()  # or they find that the server lacks the domain, which is another state
+    home.wait_for_first_probes()  # otherwise the probes would report a missing domain instead
     server.replies = {"RCPT": UNKNOWN}
     assert home.connect().send().startswith("4")
     assert home.connect().send(live=True).startswith("4")
@@ -259,7 +259,7 @@ def test_third_arrival_is_a_loop(home, server):
 
 @pytest.fixture
 def certificate(home, server):
-    """Makes the server one on another machine, as far as the ingress can tell."""
+    """Makes the mail server appear to be on another machine."""
     certificate = rig.Certificate("mail.far.test")
     sandbox.write("/etc/hosts", f"{rig.ROSA_VPN} mail.far.test other.far.test\n")
     server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

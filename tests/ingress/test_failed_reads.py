@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A file that changes while the ingress cannot read it takes effect as soon as it can."""
+"""If the ingress temporarily cannot read a changed file, it applies the change once it can."""
 
 import contextlib
 import resource
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.namespaces(seconds=10)
 
 @contextlib.contextmanager
 def out_of_descriptors(home):
-    """Makes open() fail in the ingress until it has tried to read what the block has changed."""
+    """Makes open() fail in the ingress until it has tried to read the files changed in the `with` block."""
 
     def failures():
         return sandbox.read(home.log).count("configuration")

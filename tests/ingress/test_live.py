@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Transactions whose client is waiting at the relay, and hears the server's verdict (SPEC 9.4, 9.6).
+"""Live transactions, in which the client waits at the relay for the mail server's verdict (SPEC 9.4, 9.6).
 
-The relay queues after 421, and its client bounces after 5xx. So a fault must cause neither.
+A 421 makes the relay queue the message and a 5xx makes the client bounce it, so errors must cause neither.
 """
 
 import json
@@ -191,7 +191,7 @@ def test_stalled_probe_does_not_delay_mail(home, server):
 
 @pytest.mark.sandbox(seconds=11)
 def test_client_that_uses_up_its_source_ports_is_deferred(home, server):
-    """At loopback, a container's port proxy would hide its address."""
+    """Falling back to loopback would let a container's port proxy hide the client's address."""
     client, is_released = "203.0.113.99", threading.Event()
 
     def dialogues():
@@ -210,7 +210,7 @@ def test_client_that_uses_up_its_source_ports_is_deferred(home, server):
 
 
 def test_slow_clients_do_not_delay_others(home, server):
-    """Some are idle after RCPT, and for the others the server hangs, at each step."""
+    """Some clients idle after RCPT. For the others, the server hangs at each step in turn."""
     is_released = threading.Event()
     idle = [begin(home, "luz")[0] for _ in range(16)]
     waiting = []
@@ -235,7 +235,7 @@ def open_dialogues(server):
 
 
 def test_idle_transactions_hold_few_of_the_servers_connections(home, server):
-    """SPEC 9.4. A recipient now and then does not keep them fresh."""
+    """SPEC 9.4. Sending an occasional RCPT does not make a transaction count as active."""
     idle = [begin(home, "a")[0] for _ in range(21)]
     sandbox.wait_until("eight are left", lambda: len(open_dialogues(server)) == 8)
     for session in idle:
@@ -246,7 +246,7 @@ def test_idle_transactions_hold_few_of_the_servers_connections(home, server):
 
 
 def test_burst_to_slow_server_does_not_replay_envelopes(home, server):
-    """SPEC 9.4. The status says whose clients are waiting for it."""
+    """SPEC 9.4. The status shows which relay's clients are waiting for the server."""
     is_released = threading.Event()
     idle = [begin(home, "luz", client="203.0.113.99")[0] for _ in range(9)]
     server.replies_to[rig.CLIENT] = {"RCPT TO:<b@": lambda: is_released.wait() and "250 Ok"}

@@ -28,7 +28,7 @@ class Milter:
     """The milter's parent process."""
 
     def __init__(self, build):
-        # The sanitizer would move the stack's frames to where the milter cannot wipe them.
+        # ASan would move stack frames to a fake stack that the milter cannot wipe.
         options = os.environ.get("ASAN_OPTIONS", "") + ":detect_stack_use_after_return=0"
         with socket.socket(socket.AF_UNIX) as listener:
             listener.bind(SOCKET)
@@ -58,7 +58,9 @@ class Milter:
 
 
 class Postfix:
-    """One SMTP session of the relay, up to MAIL. A reply is its letter, and then its text."""
+    """One SMTP session at the relay, up to MAIL. Replies are the milter's response letter followed by its
+    text.
+    """
 
     def __init__(self, client=CLIENT):
         self.socket = socket.socket(socket.AF_UNIX)
@@ -112,7 +114,7 @@ def postfix(milter):
 
 @contextlib.contextmanager
 def false_ingress(home, *pieces):
-    """Has the home's key, sends these pieces whatever it is told, and then hangs up."""
+    """A fake ingress with the home's key. Ignores its input, sends `pieces` and disconnects."""
 
     def serve():
         with contextlib.suppress(OSError), context.wrap_socket(listener.accept()[0], True) as connection:
@@ -219,11 +221,11 @@ def test_reports_deferred_domain_to_meshd(postfix):
         assert meshd.recv(999) == b"shop.test"
 
 
-# --- A worker's next session ---
+# --- Worker reuse ---
 
 
 def deliver(milter):
-    """Returns the replies to RCPT and to the message, in a session of the only worker."""
+    """Runs one session in the only worker. Returns the replies to RCPT and end of data."""
     session = Postfix()
     replies = session.rcpt(), session.ask("E")
     session.close()
@@ -232,7 +234,7 @@ def deliver(milter):
 
 
 def memory_of(pid):
-    """Returns all that the process can write, but for a sanitizer's huge shadow."""
+    """Returns the process's writable memory, except for the sanitizer's shadow memory."""
     pieces = []
     with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
         for bounds in re.findall(r"^(\w+)-(\w+) rw", sandbox.read(f"/proc/{pid}/maps"), re.MULTILINE):
@@ -284,7 +286,7 @@ def test_resumes_tls_session_per_ingress(home, milter):
         session.send("R", "<luz@luz.test>\0")
         with context.wrap_socket(listener.accept()[0], True, suppress_ragged_eofs=False) as link:
             link.sendall(b"421 Down\r\n")
-            while link.recv(4096):  # fails unless TLS ends in good order
+            while link.recv(4096):  # raises unless TLS is shut down cleanly
                 pass
             is_resumed = link.session_reused
         session.socket.recv(5, socket.MSG_WAITALL)
@@ -297,7 +299,7 @@ def test_resumes_tls_session_per_ingress(home, milter):
     listeners = [socket.create_server((HOME_VPN, 0)) for _ in range(9)]
     assert not any([link_to(listener) for listener in listeners])
     assert all([link_to(listener) for listener in 2 * listeners[:0:-1]])
-    assert not link_to(listeners[0])  # a worker keeps eight
+    assert not link_to(listeners[0])  # a worker caches eight sessions
 
 
 def test_homes_pin_is_checked_when_a_session_is_resumed(home, server, milter):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mail that the member's own relay brings, for a server that has moved to another port (SPEC 9.1, 9.4)."""
+"""Mail from the local relay to a mail server that has moved to another port (SPEC 9.1, 9.4)."""
 
 import socket
 
@@ -60,7 +60,7 @@ def test_preserves_client_address_without_vpn_or_meshd(home, moved):
 
 @pytest.mark.sandbox(seconds=11)
 def test_server_behind_a_published_port_gets_mail_from_any_client(home, container):
-    """It has no IPv6. Its replies to an address on its own bridge, here its own, never reach the ingress."""
+    """The container has no IPv6, and its replies to addresses on its own bridge never reach the ingress."""
     seen = clients_seen(home, container, rig.CLIENT, rig.CLIENT6, "127.0.0.1", "172.17.0.2")
     assert (seen[0], seen[1], seen[3]) == (rig.CLIENT, DUMMY, DUMMY)
 
@@ -91,14 +91,14 @@ def test_rejects_mail_server_name_pointing_to_relay(home):
 
 
 def test_listens_on_loopback_only_if_network_has_relay(home):
-    """Another net on this machine may need it. After `relay no` the relay's queue still has to empty."""
+    """Another network on this machine may need the port. After `relay no`, the queue still has to drain."""
     socket.create_server((rig.LOOPBACK, 2525)).close()
     sandbox.tmpfs("/var/spool")
     sandbox.run("mkdir", "-p", "/var/spool/meshd-relay/test")
     home.stop()
     home.start()
     assert home.connect_as_own_relay().send().startswith("250")
-    assert rig.Relay(home.own).greeting == ""  # the key counts only at loopback
+    assert rig.Relay(home.own).greeting == ""  # the local key is only accepted on loopback
 
 
 def test_idle_local_connections_do_not_lock_out_local_relay(home, moved):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl quarantine` beside a running ingress."""
+"""`meshctl quarantine` with a running ingress."""
 
 import base64
 import email
@@ -88,7 +88,7 @@ def test_release_cannot_route_to_external_domain(home, server, quarantine):
 
 
 def test_release_does_not_use_the_original_sender(server, quarantine, refused):
-    """It would fail SPF, and get the bounce of a server that accepts any recipient from loopback."""
+    """That sender would fail SPF, and could get a bounce if the server accepts anything from loopback."""
     assert quarantine("release", refused).returncode == 0
     assert "MAIL FROM:<postmaster@luz.test> BODY=8BITMIME" in server.deliveries[0].commands
 
@@ -139,7 +139,7 @@ def test_delete(home, quarantine, refused):
 
 @pytest.mark.sandbox(seconds=2)
 def test_root_drops_to_directory_owner(quarantine, refused):
-    os.chown(rig.STATE, 65534, 65534)  # its content stays root's
+    os.chown(rig.STATE, 65534, 65534)  # its contents are still owned by root
     shown = quarantine("show", refused)
     os.chown(rig.STATE, 0, 0)
     assert shown.returncode == 1 and "wanted" not in shown.stdout

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl rescue` at the home, with the real ingress and a scripted relay (SPEC 9.12).
+"""`meshctl rescue` on the home, with the real ingress and a scripted relay (SPEC 9.12).
 
-tests/e2e/test_rescue.py has real relays, and the VPN of a backup.
+tests/e2e/test_rescue.py covers real relays and starting the VPN from a backup.
 """
 
 import os
@@ -24,7 +24,7 @@ RECEIVED = b"Received: from a (b; c)\r\n\tby ana id 1;\r\n\tTue, 29 Dec 2026 09:
 
 
 class Rescue:
-    """The sandbox may have no user but root. So meshctl runs as another one, in a namespace of its own."""
+    """Runs meshctl as a non-root user in a user namespace, because root may be the sandbox's only user."""
 
     def __init__(self, build, *arguments):
         self._log = DESK / "output"
@@ -50,7 +50,7 @@ class Rescue:
 
 @pytest.fixture
 def start(home, build):
-    """Returns a function that starts the command, and by default waits until it has the port."""
+    """Returns a function that starts `meshctl rescue` and, by default, waits until it is listening."""
     started = []
 
     def run(*arguments, waits=True):
@@ -70,7 +70,7 @@ def start(home, build):
 
 
 def offer(relay, queue_id, *users, body=b"Subject: x\r\n\r\nx"):
-    """Offers a queued message, as Postfix does. Returns the replies to RCPT and, if it is sent, to itself."""
+    """Offers a queued message like Postfix. Returns the replies to each RCPT and to the data, if sent."""
     relay.command("RSET")
     relay.command(f"XFORWARD ADDR={rig.CLIENT} IDENT={queue_id}")
     relay.command("MAIL FROM:<x@out.test>")
@@ -115,7 +115,7 @@ def test_second_run_skips_copied_messages_even_if_deleted(home, start):
         path.unlink()
 
     rescue, relay = start("Maildir"), home.connect()
-    for _ in range(25):  # more than the errors at which the ingress hangs up
+    for _ in range(25):  # exceeds the ingress's error limit
         assert offer(relay, "A1", "luz") == [DEFERRAL]
     assert offer(relay, "[UNAVAILABLE]", "luz", body=b"Subject: no id") == ["ok", DEFERRAL]
     assert offer(relay, "A1", "luz", "pepe", body=b"Subject: last") == [DEFERRAL, "ok", DEFERRAL]

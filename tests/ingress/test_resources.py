@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ingress gives back what its connections have held. Takes as long as its timeouts do."""
+"""The ingress frees the resources of dead connections. Slow, because it waits for real timeouts."""
 
 import os
 import threading
@@ -26,7 +26,7 @@ def connection_count():
 
 
 def cut_off(relays):
-    """Drops all packets from and to these connections, as when their machine loses its power."""
+    """Drops all packets on these connections, simulating a power failure at the relay."""
     ports = ", ".join(str(relay.socket.getsockname()[1]) for relay in relays)
     rules = f"tcp sport {{ {ports} }} drop; tcp dport {{ {ports} }} drop"
     sandbox.run("nft", f"table ip cut {{ chain in {{ type filter hook input priority 0; {rules}; }}; }}")
@@ -59,7 +59,7 @@ def test_frees_dead_connections_but_keeps_slow_one(home, server):
         "only one relay is connected", lambda: connection_count() == 1, seconds=180, interval=1
     )
     sandbox.wait_until("the descriptors are closed", lambda: descriptor_count(home) <= descriptors_before)
-    home.admit(until=0)  # starts the round that would come within a minute
-    # The cache of TLS sessions stays, and with it about a third.
+    home.admit(until=0)  # trigger the next round instead of waiting up to a minute
+    # About a third stays allocated because of the TLS session cache.
     sandbox.wait_until("the memory is returned", lambda: memory_kib(home) - memory_before < burst_kib / 2)
     assert slow.command("Subject: x\r\n\r\nx\r\n.").startswith("250")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the ingress finds out about its way to the server: the firewall, routing rules, and the domains."""
+"""The ingress's checks of its path to the mail server: firewall, routing rules and domains."""
 
 import pytest
 
@@ -14,7 +14,7 @@ FOREIGN_PROBES = [f"192.0.2.{host}" for host in range(256)]
 
 @pytest.fixture
 def nat():
-    """A function that sets the one rule of source NAT."""
+    """A function that replaces the source NAT rule."""
     sandbox.run("nft", "add table ip t; add chain ip t out { type nat hook postrouting priority 100; }")
     yield lambda rule: sandbox.run("nft", f"flush chain ip t out; add rule ip t out {rule}")
     sandbox.run("nft", "delete table ip t")
@@ -22,7 +22,7 @@ def nat():
 
 @pytest.mark.parametrize("rule", ["masquerade", "tcp dport 25 masquerade random"])
 def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule):
-    client = f"203.0.113.{len(rule)}"  # conntrack remembers those of other tests
+    client = f"203.0.113.{len(rule)}"  # unique, since conntrack remembers earlier tests' clients
     nat(f"tcp dport != 2525 {rule}")
     assert home.connect().send(client=client).startswith("421")
     assert not any("MAIL FROM:<x@out.test>" in seen.commands for seen in server.dialogues)
@@ -34,7 +34,7 @@ def test_no_message_arrives_under_a_masqueraded_address(home, server, nat, rule)
 
 
 def test_probes_detect_masquerading_in_front_of_container(home, server, nat):
-    """Behind a redirection the server's end of the connection cannot be found, as in a container."""
+    """DNAT hides the server's end of the connection, just as a container does."""
     sandbox.run("nft", "add chain ip t docker { type nat hook output priority -100; }")
     sandbox.run("nft", "add rule ip t docker tcp dport 2626 dnat to :25")
     home.configure("home localhost 2626")
@@ -47,7 +47,7 @@ def test_probes_detect_masquerading_in_front_of_container(home, server, nat):
 
 
 def test_routing_rule_takes_priority_over_tunnel_rules(home, server):
-    """As wg-quick adds them: without a preference, so that the second comes first."""
+    """The rules have no explicit priority, as with wg-quick, so the second is evaluated first."""
     rules = ["not fwmark 51820 table 51820", "table main suppress_prefixlength 0"]
     sandbox.run("ip", *"route add unreachable default table 51820".split())
     for _ in range(2):

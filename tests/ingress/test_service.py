@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ingress as a service: its start, its end, its listeners, and what it reports."""
+"""The ingress as a service: startup, shutdown, listeners and status reports."""
 
 import json
 import os
@@ -26,7 +26,7 @@ def wait_for_end(home):
 
 @pytest.fixture
 def log(installed):
-    """A function that returns what was logged during this test. Name it before `home`."""
+    """A function that returns this test's log output. Request this fixture before `home`."""
     sandbox.write(installed.log, "")
     return lambda: sandbox.read(installed.log)
 
@@ -82,7 +82,7 @@ def test_probes_and_repeat_canaries_do_not_write_to_disk(home, server):
     def disk():
         return {path: path.stat().st_ctime_ns for path in (rig.STATE, *rig.STATE.rglob("*"))}
 
-    def is_spared():  # not if a new hour has just begun
+    def is_spared():  # can fail at the start of a new hour
         before = disk()
         send_canary()
         rig.probe_again(home)

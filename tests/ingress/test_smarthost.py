@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The smarthost port, between a server that sends and the scripted exits ana and rosa (SPEC 9.11)."""
+"""The smarthost port, between a sending mail server and the scripted exits ana and rosa (SPEC 9.11)."""
 
 import base64
 import json
@@ -333,7 +333,7 @@ def test_denied_exit_gets_no_mail(home, ana):
     assert send()[0] == 451 and not ana.dialogues
 
 
-# --- Bounds ---
+# --- Limits ---
 
 
 def crowd(count, source):

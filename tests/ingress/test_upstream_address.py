@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The one way to a server on this machine, port proxies, and the test for an open relay (SPEC 9.4)."""
+"""Finding the local mail server's address, detecting port proxies, and testing for an open relay (SPEC 9.4).
+"""
 
 import json
 import select
@@ -24,7 +25,7 @@ DENIED = "554 5.7.1 Relay access denied"
 
 
 class Proxy(socketserver.ThreadingTCPServer):
-    """Does what docker-proxy does."""
+    """A TCP proxy like docker-proxy."""
 
     address_family = socket.AF_INET6
     allow_reuse_address = daemon_threads = True
@@ -80,7 +81,7 @@ def start(home):
 
 @pytest.fixture
 def container(home):
-    """A server behind DNAT, which relays for nobody."""
+    """A server behind DNAT that denies all relaying."""
     server = rig.server_in_a_container()
     server.replies = {RELAYING: DENIED}
     yield server
@@ -189,7 +190,7 @@ def test_detects_loopback_only_firewall(home, start):
 
 @pytest.mark.sandbox(seconds=55)
 def test_busy_server_that_seems_blocked_is_not_down(home, start):
-    """Its load can fail the search for the way. After 421 the relay would queue the message."""
+    """Load can make upstream address discovery fail. A 421 would make the relay queue the message."""
     server, is_released = start(rig.Server, PORT), threading.Event()
     server.replies_to[rig.CLIENT] = {"greeting": lambda: is_released.wait() and rig.HANG_UP}
     use(home)
@@ -205,7 +206,7 @@ def test_busy_server_that_seems_blocked_is_not_down(home, start):
 
 
 def test_open_relay_behind_a_proxy_is_found(home, start, container):
-    """The first recipient would hide it."""
+    """Testing only the first recipient would miss it."""
     container.replies_to[GATEWAY] = {RELAYING: "250 Ok"}
     container.replies = {f"{RELAYING}iana": "450 4.1.2 Domain not found", RELAYING: DENIED}
     proxy = start(Proxy, "::")

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fixtures for the tests with real MTAs.
 
-Each test class runs in a sandbox of its own, and names its MTA in the attribute `mta_class`. The server is
-shared by the tests of the class. They stay independent because each has a new domain and a new address for
-its home, so nothing that the MTA has cached applies to them.
+Each test class runs in its own sandbox and selects an MTA with `mta_class`. Its tests share that server, but
+each uses a new domain and home address, so the MTA's caches do not carry over.
 """
 
 import itertools
@@ -16,9 +15,9 @@ _home_numbers = itertools.count(21)
 
 
 class Home(fake_smtp.Server):
-    """A scripted ingress with a domain of its own, and the relay's route to it.
+    """A scripted ingress with a unique domain, and the relay's route to it.
 
-    It can say what the real one never would. ingress.py has the real one.
+    It can send replies that the real ingress (see ingress.py) never would.
     """
 
     has_implicit_tls = True
@@ -36,7 +35,7 @@ class Home(fake_smtp.Server):
         self._relay.set_routes(f"{self.domain} {state} {self.address} {self.port} {pin or self.pin}")
 
     def route_through_queue(self, pin=None):
-        """Opens the route, and has the relay queue all mail before it brings it."""
+        """Activates the route and forces all mail through the relay's queue."""
         self.is_away_for_milter = True
         self.route("active", pin)
 

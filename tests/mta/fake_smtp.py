@@ -142,10 +142,10 @@ class Server(socketserver.ThreadingTCPServer):
     """
 
     has_implicit_tls = False
-    is_away_for_milter = False  # an ingress that takes only what comes from the relay's queue
+    is_away_for_milter = False  # if set, accept only mail from the relay's queue
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
-    allow_reuse_port = True  # the relay has port 25 of all other addresses
+    allow_reuse_port = True  # the relay listens on the wildcard address
 
     def __init__(self, address, port=25, certificate=None):
         self.certificate, self.extensions = certificate, EXTENSIONS

@@ -13,7 +13,7 @@ from tests.support.sandbox import read, run, write
 
 NET, DOMAIN, USER = "home", "luz.test", "luz@luz.test"
 ADDRESS, PORT, SERVER_PORT = "10.66.0.200", 2525, 2626
-RELAY_PUBLIC = "203.0.113.2"  # as the home knows it; the relay's real address is also one of the home's own
+RELAY_PUBLIC = "203.0.113.2"  # as seen by the home; the real address is also local to the home
 ETC, VAR, STATE = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/var/lib/meshd-ingress/{NET}"
 SETTINGS = f"""name luz
 vpn_address {ADDRESS}
@@ -60,7 +60,7 @@ class Ingress:
 
     @contextlib.contextmanager
     def away(self):
-        """Leads the route to a closed port meanwhile. Something has to be queued in that time."""
+        """Temporarily points the route at a closed port. The `with` block must queue a message."""
         self._relay.set_routes(f"{DOMAIN} active {ADDRESS} {PORT + 1} {self.certificate.pin}")
         yield
         self._relay.wait_for_deferral(DOMAIN)

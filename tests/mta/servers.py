@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real MTAs under test, each installed in a sandbox on the machine of the member rosa.
+"""The real MTAs under test, each installed in a sandbox as the member rosa.
 
-meshd does not run. The tests take its place: they call the driver as meshd does, and the setup scripts as
-meshctl does. All hosts are addresses of the one sandbox.
+meshd is not running. Instead, the tests call the drivers and setup scripts directly. All hosts are addresses
+within one sandbox.
 """
 
 import base64
@@ -48,22 +48,22 @@ QueueStats = collections.namedtuple("QueueStats", "messages kib oldest cause rea
 
 
 def wait_until(what, predicate):
-    """Is sandbox.wait_until() for things that take a fraction of a second."""
+    """sandbox.wait_until() with a short polling interval."""
     __tracebackhide__ = True
     return sandbox.wait_until(what, predicate, seconds=60, interval=0.1)
 
 
 def _has_only_deferred_mail(queue_directory):
-    queues = "maildrop", "incoming", "active"  # in the order in which a message passes them
+    queues = "maildrop", "incoming", "active"  # in processing order
     return not any(os.listdir(f"{queue_directory}/{queue}") for queue in queues)
 
 
 class Mta:
-    """What all MTAs share. Creating one installs it as its Debian package does, but does not start it."""
+    """Base class. The constructor installs the MTA like its Debian package, but does not start it."""
 
-    name = None  # of its driver
+    name = None  # driver name
     group = "nogroup"  # the group that gives meshd access to it
-    share = "/usr/local/share/meshd"  # user meshd may not reach the build
+    share = "/usr/local/share/meshd"  # the meshd user may not have access to the build directory
 
     def __init__(self, build):
         self._build = build
@@ -168,10 +168,10 @@ class Mta:
         raise NotImplementedError
 
     def wait_until_idle(self):
-        """Waits until no message is on its way in, or in a delivery attempt.
+        """Waits until no message is being received or delivered.
 
-        An attempt shows its failure before it ends. Until then, a flush passes the message over, Exim cannot
-        remove it, and Postfix may list it twice or not at all.
+        A failure becomes visible before the delivery attempt ends. Until then, a flush skips the message,
+        Exim cannot remove it, and Postfix may list it twice or not at all.
         """
         wait_until("no delivery is in progress", self._is_idle)
 
@@ -182,7 +182,7 @@ class Mta:
 
 
 class Postfix(Mta):
-    """The operator's own, from Debian's package."""
+    """The operator's Postfix, from Debian's package."""
 
     name, group = "postfix", "postdrop"
     log = "/var/log/mail.log"
@@ -270,7 +270,7 @@ class Postfix(Mta):
 
 
 class Exim(Mta):
-    """The operator's own. Unpacked in build/beside, since its packages conflict with Postfix."""
+    """The operator's Exim. Unpacked in build/beside because its packages conflict with Postfix."""
 
     name = "exim"
     log = "/var/log/exim4/mainlog"
@@ -343,9 +343,9 @@ class Other(Mta):
 
 
 class Relay(Mta):
-    """The relay's own Postfix instance, on a machine without another server or /etc/postfix/main.cf.
+    """The relay's Postfix instance, on a machine with no other mail server and no /etc/postfix/main.cf.
 
-    It is set up by `meshctl setup relay`, and then stopped. Its unit is that of the tests' systemctl.
+    It is created by `meshctl setup relay` and then stopped. The fake systemctl runs its unit.
     """
 
     name, group = "relay", "postdrop"
@@ -356,7 +356,7 @@ class Relay(Mta):
         super().__init__(build)
         shutil.copy(SOURCE / "tests/support/machine/systemctl", "/usr/local/bin")
         os.makedirs("/run/systemd/system", exist_ok=True)
-        # The scripted servers have port 25 in the same network, and the guard would take it from them.
+        # Mask the guard, which would redirect port 25 away from the scripted servers.
         run("ln", "-s", "/dev/null", "/etc/systemd/system/meshd-relay-guard@.service")
         write(f"{ETC}/domains", "")
         self.setup("relay")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator's own server: `meshctl setup home` leaves it alone, and its driver lists its recipients."""
+"""`meshctl setup home` leaves the mail server unchanged, and the driver lists its recipients."""
 
 import os
 

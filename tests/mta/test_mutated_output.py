@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small, seeded fuzz test of the awk and jq programs that read what senders and servers can influence.
+"""A small seeded fuzz test for the awk and jq programs that parse untrusted input.
 
-libFuzzer cannot run them. Each gets saved input with a few changes. It may fail; if it succeeds, its output
-must have the usual form, and may name only what was asked for. Needs no server and no root.
+libFuzzer cannot run them, so each gets saved input with a few mutations. A program may fail, but if it
+succeeds, its output must be well formed and contain only what was requested. Needs neither a server nor root.
 """
 
 import json
@@ -67,7 +67,9 @@ def check(argv, inputs, line_form):
     ids=["stats", "messages"],
 )
 def test_postfix_queue(tmp_path, output, line_form):
-    """postqueue writes valid JSON, so the changes go into its strings. jq is slow to start."""
+    """postqueue always writes valid JSON, so only strings are mutated. Input is batched since jq starts
+    slowly.
+    """
 
     def listing(seed):
         generator = random.Random(seed)
@@ -90,7 +92,7 @@ def test_postfix_queue(tmp_path, output, line_form):
 
 
 def test_bounce_has_no_control_character():
-    """The changes go into the fields that the sender and the next hop have chosen."""
+    """Mutates the fields that the sender and the next hop control."""
     chosen = ("x@sender.example", "luz+tag@luz.test", "550 no")
     generators = map(random.Random, range(50))
     reports = (REPORT.format(*(mutate(field, each) for field in chosen)) for each in generators)

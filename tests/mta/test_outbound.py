@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay of an exit (SPEC 8.15), which sends the mail of its friends."""
+"""A relay acting as an exit for its friends' outbound mail (SPEC 8.15)."""
 
 import re
 import smtplib
@@ -40,7 +40,7 @@ class TestOutboundRelay:
 
     @pytest.fixture
     def session(self, meshd, certificate):
-        """A session of the friend luz, whose mail meshd permits."""
+        """A session from the friend luz, whose mail meshd permits."""
         meshd.answer({"verdict": "permit"})
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE

@@ -245,7 +245,7 @@ class TestMinimalDsn:
     "before, after, lost",
     [
         ([(7, 100)], [], [7]),
-        ([(7, 100)], [(2, 200)], [7]),  # new mail has come since
+        ([(7, 100)], [(2, 200)], [7]),  # new mail has arrived since
         ([(7, 100)], [(2, 100)], [5]),
         ([(7, 100)], [(8, 100)], None),  # only the identity was lost
         ([], [], []),  # mail may have come after the listing

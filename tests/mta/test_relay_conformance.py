@@ -26,7 +26,7 @@ SPAM_TEXT = (
 )
 FORGED_REJECTION = f"host x said: {NO_SUCH_USER} (in reply to RCPT TO command)"
 
-# What a host that has taken over the home's VPN address can reply. It has a TLS key, but not the pinned one.
+# Replies from a host that has hijacked the home's VPN address. Its TLS key does not match the pin.
 HIJACKS = {
     "greeting": {"greeting": NO_SUCH_USER},
     "helo": {"EHLO in TLS": NO_SUCH_USER, "HELO": f"550-{FORGED_REJECTION}\n550 : {NO_SUCH_USER}"},
@@ -309,7 +309,7 @@ class TestRelay:
         assert home.wait_for_message().recipients == [home.user]
         assert not run("pgrep", "-x", "spawn", check=False).stdout
 
-    # --- while the home is away ---
+    # --- while the home is down ---
 
     def test_accepts_only_listed_recipients_while_the_home_is_down(self, relay, home):
         """SPEC 8.9"""
@@ -476,10 +476,10 @@ class TestRelay:
         for tarpit in tarpits:
             tarpit.close()
 
-    # --- hijack: somebody else answers at the home's address ---
+    # --- hijacking of the home's address ---
 
     def assert_hijack_only_defers(self, relay, home):
-        """Checks that mail is queued and that the impostor is told nothing."""
+        """Checks that mail is queued and that the impostor never sees the envelope."""
         home.route("active")
         send(
             home.user,
@@ -508,7 +508,7 @@ class TestRelay:
     # --- backscatter: the sender may be forged ---
 
     def test_bounce_omits_sender_supplied_text(self, relay, home, sender_mx):
-        """SPEC 8.11. However the recipient is spelt."""
+        """SPEC 8.11. This holds for every variant of the recipient address."""
         home.close()
         home.route("active")
         recipients = [*spellings(f"luz+{SPAM}", home.domain), f'"{f"{SPAM}, now " * 14}"@{home.domain}']
@@ -539,7 +539,7 @@ class TestRelay:
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
     def test_sends_no_success_notification(self, relay, home, sender_mx):
-        """A sender may ask for that although DSN is not offered."""
+        """A sender can request one even though DSN is not offered."""
         assert "DSN" not in extensions()
         home.route_through_queue()
         recipient = f"RCPT TO:<luz@{home.domain.upper()}>"
@@ -583,13 +583,13 @@ class TestRelay:
         unused = re.findall(
             r"unused parameter: ([^=]+)", run("postconf", "-c", servers.RELAY_ETC, "-n").stdout
         )
-        assert set(unused) <= {"tls_required_enable"}  # Postfix knows it since 3.10
+        assert set(unused) <= {"tls_required_enable"}  # added in Postfix 3.10
         assert not re.findall(
             r" (?:fatal|panic|error): .*|warning: .*(?:\.cf|parameter|table).*", read(relay.log)
         )
 
     def test_relay_and_its_milter_end_together(self, relay, home):
-        """Then the unit starts both again. This comes last, since the master logs a panic."""
+        """The unit then restarts both. This test must run last because the master logs a panic."""
 
         def have_ended():
             assert not run(
@@ -611,7 +611,9 @@ class TestDamagedTable:
     mta_class = servers.Relay
 
     def test_follows_the_route_again_once_a_damaged_table_is_replaced(self, relay, home):
-        """The trivial-rewrite(8) that has met the damage outlives the proxymap(8) that has reported it."""
+        """The trivial-rewrite(8) process that hit the error outlives the proxymap(8) process that reported
+        it.
+        """
         route = f"newcomer.test active {home.address} {home.port}"
         relay.set_routes(f"{route} {UNKNOWN_PIN}")
         send("eva@newcomer.test", "leo@newcomer.test")  # the queue manager remembers only the last one

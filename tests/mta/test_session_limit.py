@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How many sessions the relay allows, for the files that a kernel shows of its memory."""
+"""The relay's session limit, computed from /proc/meminfo and cgroup memory limits."""
 
 import pytest
 

@@ -122,7 +122,7 @@ class TestTables:
         assert table("transport")["rosa.test"] == "mesh:[127.0.0.1]:2525"
 
     def test_tables_stay_consistent_during_update(self, mta):
-        """A wrapper of postmap looks at the tables after each one that is written."""
+        """A postmap wrapper takes a snapshot of the tables after every write."""
         wrapper = f"""#!/bin/sh
             [ "$1" != -s ] || exec /usr/sbin/postmap "$@"
             /usr/sbin/postmap "$@" || exit
@@ -193,7 +193,9 @@ class TestTables:
         assert entries and table(name) == entries
 
     def test_tables_survive_full_disk(self, mta):
-        """proxymap(8) would go on failing after the table is back. Tries the write with ever more space."""
+        """proxymap(8) would keep failing even after a lost table was restored. Retries with increasing free
+        space.
+        """
         owner = os.stat(VAR).st_uid
         run("mount", "-t", "tmpfs", "-o", f"size=1m,uid={owner},mode=755", "small", f"{VAR}/tables")
         try:

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The soak test's community: its members, their services, and cheap ways to look at them.
+"""The soak test's community: its members, their services, and cheap ways to inspect them.
 
-    ana   relay, and publisher with NSD
-    rosa  relay in front of its own Postfix, the home of rosa.example; publisher with Knot
-    paz   relay at an address that changes
-    luz   home with Postfix, postscreen, SPF, greylisting and DMARC; has no public address
-    eva   home with Exim and a DNSBL; has no public address
-    leo   hostile relay of luz and eva. Lies in its card and beacon, passes canaries and drops all else
-    teo   hostile friend of the publishers, who invents members
-    sol   home with Postfix and without a pool: its MX has the addresses of its relays, set by hand
-    ivo   relay of sol in the container image, if the run is given one
+ana   relay, and publisher with NSD
+rosa  relay in front of its own Postfix, the home of rosa.example; publisher with Knot
+paz   relay with a dynamic address
+luz   home with Postfix, postscreen, SPF, greylisting and DMARC; no public address
+eva   home with Exim and a DNSBL; no public address
+leo   hostile relay for luz and eva; lies in its card and beacon, and drops all mail except canaries
+teo   hostile friend of the publishers; creates fake members
+sol   home with Postfix and no pool; its static MX lists its relays' addresses
+ivo   relay for sol, running the container image (only with --image)
 
-They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva.
-
-The small community of dev/check has neither sol nor the outsider, and its disks lose nothing in a power cut.
+They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva. The
+small community used by dev/check omits sol and the outsider, and its disks lose no data in a power cut.
 """
 
 import contextlib
@@ -40,7 +39,7 @@ from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK
 
 MESHD, VPN_MONITOR, TINC = f"meshd@{NET}", f"meshd-vpn@{NET}", f"tinc@{NET}"
-OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)  # those that every member has
+OUR_UNITS = (MESHD, INGRESS, VPN_MONITOR)  # on every member
 STATE, INGRESS_STATE = f"/var/lib/meshd/{NET}", f"/var/lib/meshd-ingress/{NET}"
 RELAY_QUEUE = f"/var/spool/meshd-relay/{NET}"
 RELAY_TEMPLATE = "/usr/local/share/meshd/instance/main.cf"
@@ -53,7 +52,7 @@ HOMES = {"rosa": "rosa.example", "luz": "luz.example", "eva": "eva.example", "so
 POOL_HOMES, STATIC_HOME = ("rosa", "luz", "eva"), "sol"
 HONEST = ("ana", "rosa", "paz", "luz", "eva", STATIC_HOME)
 LIAR, INVENTOR = "leo", "teo"
-IMAGE_RELAY, _IMAGE_RELAY_NUMBER = "ivo", 13  # not in MEMBERS: its services are its own supervisor's affair
+IMAGE_RELAY, _IMAGE_RELAY_NUMBER = "ivo", 13  # not in MEMBERS, since the image supervises its services
 FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
 SHOP = "shop.example"
 SENDER_HOST = "mail.outside.example"
@@ -81,7 +80,7 @@ FRIENDSHIPS = {
     STATIC_HOME: ("ana", "rosa", IMAGE_RELAY),
 }
 
-# Our programs read the offset of their machine's clock from /etc/clock. The others have the host's time.
+# Our programs read their clock offset from /etc/clock. All other programs use the host's time.
 _OWN_CLOCK = f"{publishers.FAKETIME} FAKETIME_CACHE_DURATION=1 NO_FAKE_STAT=1"
 _INVENTED_COUNT = 6
 _ANSWER_SECONDS = 2
@@ -89,7 +88,7 @@ _ANSWER_SECONDS = 2
 
 @dataclasses.dataclass(frozen=True)
 class Layout:
-    """What a community consists of."""
+    """Selects the community's members."""
 
     is_small: bool = False
     image: str = None  # the path of an archive from dev/image
@@ -140,24 +139,24 @@ def _remove_stale_clock_files():
 
 
 class SoakCommunity(Community):
-    """Is empty until FOUNDING_STEPS have run."""
+    """Empty until SETUP_STEPS have run."""
 
     def __init__(self, build, layout):
         super().__init__(build, vpn="none")
         self.layout = layout
         self.outsider = None if layout.is_small else outsider.Outsider()
         self.mx_hosts, self.key_lines, self.disks = {}, {}, {}
-        self.disks_lock = threading.Lock()  # no disk loses power while another thread holds it
+        self.disks_lock = threading.Lock()  # hold this to prevent disks from losing power
         self.addresses = {}  # name: all public addresses that its machine has had
         self.shop_owner = FILTERED_HOMES[0]
-        self.stopped = set()  # (name, unit) of the services that were ended on purpose
+        self.stopped = set()  # (name, unit) for services that were stopped deliberately
 
     def present(self, names):
-        """Returns those of these members that the community has."""
+        """Filters `names` to the members in this layout."""
         return [name for name in names if name in self.layout.members]
 
     def relays_of(self, home):
-        """Returns the honest ones."""
+        """Returns a home's honest relays."""
         return self.present(FRIENDSHIPS[home]) if home == STATIC_HOME else RELAYS
 
     def domains_of(self, name):
@@ -174,7 +173,7 @@ class SoakCommunity(Community):
         os.rename(self[name].path("/etc/clock.new"), self[name].path("/etc/clock"))
 
     def extend_relay(self, name, *parameters):
-        """Adds to the installed template of a relay's main.cf. It holds from the next `relay-config`."""
+        """Appends to a relay's main.cf template. Takes effect on the next `relay-config`."""
         self[name].write(RELAY_TEMPLATE, "\n".join((self[name].read(RELAY_TEMPLATE), *parameters, "")))
 
     # --- services ---
@@ -186,12 +185,12 @@ class SoakCommunity(Community):
             return None
 
     def pid(self, name, unit):
-        """Returns the id of a service's main process, or None if that has ended."""
+        """Returns a service's main PID, or None if that process has exited."""
         pid = self._read_number(name, f"/run/{unit}.pid")
         return pid if os.path.exists(f"/proc/{pid}") else None
 
     def processes(self, name, unit):
-        """Returns the ids of all processes of a service, also of those that have outlived the main one."""
+        """Returns all of a service's PIDs, including processes that outlived the main one."""
         family = {self._read_number(name, f"/run/{unit}.pid")}
         if unit == "postfix":  # its master has a session of its own
             family.add(self._read_number(name, "/var/spool/postfix/pid/master.pid"))
@@ -214,7 +213,7 @@ class SoakCommunity(Community):
         return [pid for pid in milters if milters.intersection(running.get(pid, ()))]
 
     def kill(self, name, *units):
-        """Ends all processes of these services by SIGKILL."""
+        """Kills all processes of these services with SIGKILL."""
 
         def are_gone():
             pids = [pid for unit in units for pid in self.processes(name, unit)]
@@ -230,7 +229,9 @@ class SoakCommunity(Community):
         self[name].sh(f"systemctl stop {' '.join(our_units_of(name))}")
 
     def start(self, name):
-        """Starts each service of a member whose main process has ended. As systemd, kills what is left."""
+        """Starts each service whose main process has exited, first killing leftover processes as systemd
+        does.
+        """
         _remove_stale_clock_files()
         for unit in units_of(name):
             if not self.pid(name, unit):
@@ -244,11 +245,11 @@ class SoakCommunity(Community):
         return None if (name, unit) in self.stopped or self.pid(name, unit) else status
 
     def hostile_command(self, victim, arguments):
-        """Returns the command line by which the inventor misbehaves in a session."""
+        """Returns the hostile-peer command line for an attack on `victim`."""
         own, other = (self.key_lines[name].split()[3] for name in (INVENTOR, victim))
         return f"hostile-peer /etc/meshd/{NET}/key {own} {other} {arguments}"
 
-    # --- observations that start no process ---
+    # --- observations without spawning processes ---
 
     def ask(self, name, command):
         """Returns meshd's result for a command of the control protocol, or None if it does not answer."""
@@ -263,7 +264,9 @@ class SoakCommunity(Community):
             return None
 
     def served_addresses(self, publisher):
-        """Returns {home: the addresses of its name} from one name server; empty if that does not answer."""
+        """Returns {home: addresses of its MX name} from one name server, or {} if the server does not
+        respond.
+        """
         addresses = {}
         with self.external.network(), contextlib.suppress(OSError, dns.exception.DNSException):
             for name in POOL_HOMES:
@@ -275,7 +278,7 @@ class SoakCommunity(Community):
         return addresses
 
     def ailments(self):
-        """Returns what is not yet as it should be without a fault, as sentences."""
+        """Returns a description of each deviation from the healthy state."""
         ailments, honest = [], {self[name].public for name in RELAYS}
         for name in self.present(HOMES):
             status = self.ask(name, "status") or {"state": "silent", "cause": None}
@@ -289,7 +292,7 @@ class SoakCommunity(Community):
         return ailments
 
 
-# --- the founding ---
+# --- setup ---
 
 
 def _init_without_pool(c, name, options):
@@ -393,7 +396,7 @@ def make_backups(c):
     for name in c.present(HONEST):
         meshd = c.pid(name, MESHD)
         c[name].sh(f"meshctl backup {BACKUP}")
-        # A job may rename a table meanwhile, which no snapshot prevents either.
+        # A job may rename a table during the copy, as it could during a real snapshot.
         c[name].sh(f"kill -STOP {meshd}; cp -a {STATE} {STATE_BACKUP}; kill -CONT {meshd}")
 
 

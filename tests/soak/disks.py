@@ -9,7 +9,7 @@ from tests.support import sandbox
 
 _MOUNT_POINT, _SIZE = "/var/disk", "4G"
 _BALLAST, _UNSYNCED = f"{_MOUNT_POINT}/ballast", f"{_MOUNT_POINT}/unsynced"
-_MARGIN_BYTES = 8 * 2**20  # for what others write while the disk is being filled
+_MARGIN_BYTES = 8 * 2**20  # allows for concurrent writes while the disk is being filled
 _PATHS = ("/var/spool", "/var/home", "/var/lib/meshd", "/var/lib/meshd-ingress", "/var/lib/meshd-relay")
 _EXT4_IOC_SHUTDOWN, _EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 
@@ -43,7 +43,7 @@ class MemoryDisk:
 
 
 class Ext4Disk:
-    """A file system on a loop device, without ext4's help for programs that rename before they sync."""
+    """ext4 on a loop device, with the workaround for programs that rename without fsync turned off."""
 
     def __init__(self, machine):
         self._machine, self._file = machine, f"{machine.directory}/disk"
@@ -60,7 +60,7 @@ class Ext4Disk:
         self._machine.sh(f"rm {_BALLAST}")
 
     def lose_power(self):
-        """Drops all that has not reached the device, and mounts what is left. End the processes first."""
+        """Discards unsynced data and remounts the disk. Kill the machine's processes first."""
         self._machine.write(_UNSYNCED, "never synced")
         directory = os.open(self._machine.path(_MOUNT_POINT), os.O_RDONLY)
         try:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The faults of the soak test, and the plan that a seed makes of them.
+"""The soak test's faults, and the seeded plan that schedules them.
 
-An action is a generator. It strikes, yields a description for the journal, and then repairs as little as
-an operator or systemd would. To add a fault, write its action and add an entry to FAULTS.
+An action is a generator. It injects the fault, yields a description for the journal, and then makes the
+minimal repair that an operator or systemd would. To add a fault, write an action and list it in FAULTS.
 """
 
 import dataclasses
@@ -33,39 +33,40 @@ from tests.soak.community import (
 from tests.support.community import INGRESS, RELAY
 from tests.support.world import NET, RESOLVER, add_address
 
-PAUSE_SECONDS = (2, 8)  # between the beginnings of two faults
-_REST_SECONDS = 3  # between two faults of one member
-_OVERRUN_SECONDS = 15  # by which a fault may outlast the plan
-_AMBUSH_SECONDS = 8  # for which kill_milters() waits for a session
+PAUSE_SECONDS = (2, 8)  # between fault start times
+_REST_SECONDS = 3  # between two faults on the same member
+_OVERRUN_SECONDS = 15  # how long a fault may run past the end of the plan
+_AMBUSH_SECONDS = 8  # how long kill_milters() waits for a session
 OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
 STRANGER = "stranger"
-# Within 18 days of each other, since a jump of 30 rightly ends the quarantine.
+# All within 18 days of each other, because a 30-day jump would legitimately expire the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 
 
 @dataclasses.dataclass(frozen=True)
 class Fault:
     action: Callable
-    members: tuple  # it strikes one of these
-    seconds: tuple = (3, 25)  # the bounds of its duration
+    members: tuple  # possible targets
+    seconds: tuple = (3, 25)  # minimum and maximum duration
     weight: int = 1
-    ends: tuple = ()  # those of our services that it always ends
-    kills_mta: bool = False  # it can end the member's own server in the middle of a delivery
-    also_occupies: tuple = ()  # members that have no other fault meanwhile
-    noticed_seconds: int = 0  # if set: it stops a home's mail, whose status must say so after this long
+    ends: tuple = ()  # our services that this fault always kills
+    kills_mta: bool = False  # may kill the mail server in mid-delivery
+    also_occupies: tuple = ()  # other members to keep free of concurrent faults
+    # if set, the fault stops a home's mail, and status must report it within this time
+    noticed_seconds: int = 0
 
 
 @dataclasses.dataclass
 class Strike:
-    """One fault of a plan."""
+    """One scheduled occurrence of a fault."""
 
     second: float
     name: str
     member: str
     seconds: float
-    units: tuple  # the member's services that it may end
+    units: tuple  # the services that it may kill
     random: random.Random
-    # The seconds of the run in which it has taken hold, and in which its repair has begun and ended
+    # When the fault took effect and when its repair began and ended, in seconds since the start of the run
     began: float = math.inf
     repair_began: float = math.inf
     ended: float = math.inf
@@ -83,7 +84,7 @@ class Strike:
 
 
 def _pick_unit(strike):
-    """Those of ours that carry mail are twice as likely as the others."""
+    """Picks a service at random. meshd, the ingress and the relay have double weight."""
     again = (unit for unit in strike.units if unit in (MESHD, INGRESS, RELAY))
     return strike.random.choice([*strike.units, *again])
 
@@ -96,7 +97,7 @@ def kill_service(c, strike):
 
 
 def kill_process(c, strike):
-    """Any one process of a service: the main one, a worker, a delivery agent."""
+    """Kills one random process of a service, such as the main process, a worker or a delivery agent."""
     unit = _pick_unit(strike)
     pids = c.processes(strike.member, unit)
     c.stopped.add((strike.member, unit))
@@ -107,7 +108,7 @@ def kill_process(c, strike):
 
 
 def kill_milters(c, strike):
-    """All of the milter's workers, once it has one. There is nothing to repair."""
+    """Waits for a milter worker, then kills all workers. No repair is needed."""
     deadline = time.monotonic() + _AMBUSH_SECONDS
     while not (pids := c.milter_workers(strike.member)) and time.monotonic() < deadline:
         time.sleep(0.05)
@@ -188,7 +189,7 @@ def upgrade(c, strike):
     c.start(strike.member)
 
 
-# --- paths ---
+# --- network ---
 
 
 def link_down(c, strike):
@@ -198,7 +199,7 @@ def link_down(c, strike):
 
 
 def _drop(c, strike, match):
-    """Drops the incoming packets that match an expression of nftables."""
+    """Drops incoming packets that match an nftables expression."""
     chain = "add table inet cut; add chain inet cut in { type filter hook input priority 0; }"
     c[strike.member].run("nft", f"{chain}; add rule inet cut in iifname wan {match} drop")
     yield match
@@ -224,7 +225,7 @@ def packet_loss(c, strike):
 
 
 def new_address(c, strike):
-    """The next of ten addresses. Nobody takes the old one."""
+    """Moves the member to the next of its ten addresses. The old one stays unused."""
     machine, first = c[strike.member], MEMBERS[strike.member][0]
     address = f"203.0.113.{first + (int(machine.public.rpartition('.')[2]) + 1) % 10}"
     c.addresses[strike.member].add(address)
@@ -237,7 +238,7 @@ def new_address(c, strike):
 
 
 def stranger(c, strike):
-    """A relay loses its address to a server that refuses all mail. Only at the repair does it get another."""
+    """Reassigns a relay's address to a server that rejects all mail. The repair gives the relay a new one."""
     vacated = c[strike.member].public
     for _ in new_address(c, strike):
         c.outsider.take(vacated)
@@ -276,7 +277,7 @@ def lost_store(c, strike):
 
 
 def lost_ingress_store(c, strike):
-    """All but the quarantine, which is no cache."""
+    """Deletes the ingress's state, except for the quarantine, which cannot be rebuilt."""
     c.kill(strike.member, INGRESS)
     c[strike.member].sh(
         f"cd {INGRESS_STATE} && rm -f status.json messages.log /run/meshd-ingress/*/status.json"
@@ -286,7 +287,7 @@ def lost_ingress_store(c, strike):
 
 
 def restored_backup(c, strike):
-    """Keys, configuration, VPN and state return to those of the founding. The queue is on another disk."""
+    """Restores the initial keys, configuration, VPN and state. The queue survives, as if on another disk."""
     name, machine = strike.member, c[strike.member]
     _power_off(c, name)
     yield ""
@@ -294,7 +295,7 @@ def restored_backup(c, strike):
     machine.sh(f"meshctl restore {community.BACKUP}")
     if name in FILTERED_HOMES and c.shop_owner != FILTERED_HOMES[0]:
         machine.sh(f"meshctl domain {'add' if name == c.shop_owner else 'remove'} {SHOP}")
-    c.stop_ours(name)  # they lack their clock
+    c.stop_ours(name)  # restore started them without the fake clock
     _power_on(c, name)
 
 
@@ -366,18 +367,18 @@ FAULTS = {
 
 
 def spared_services(seed):
-    """Returns (member, unit) of those that no fault ends, so that leaks can grow: at a relay and a home."""
+    """Returns (member, unit) pairs on a relay and a home that are never killed, so leaks accumulate."""
     choice = random.Random(f"spared {seed}").choice
     relay, home = choice(RELAYS), choice(FILTERED_HOMES)
     return {(relay, MESHD), (home, MESHD), (home, INGRESS)}
 
 
 def make_plan(seed, seconds, names, layout):
-    """Returns the strikes of these faults for so many seconds. A member has one fault at a time.
+    """Schedules the named faults over `seconds`. Each member has at most one fault at a time.
 
-    The faults are dealt from a shuffled deck, so even a short run has most kinds. One that finds no member
-    free stays on top. The first is always the OUTAGE, which gives the rules for screens something to judge.
-    Likewise the second is the STRANGER, but for the small community, which has none.
+    Faults are dealt from a shuffled deck, so even a short run includes most kinds. A fault with no free
+    target stays on top. The first fault is always OUTAGE, to exercise the status rules. The second is
+    REASSIGNMENT, except in the small community.
     """
     chance, spared = random.Random(seed), spared_services(seed)
     free_from = dict.fromkeys(layout.members, 0)

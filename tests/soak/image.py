@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member's machine that runs the image of dev/image under podman, with the documented options."""
+"""A member that runs the container image from dev/image under podman, with the documented options."""
 
 import shutil
 
@@ -15,7 +15,7 @@ _DAEMONS = ("meshd", "meshd-ingress", "meshd-relay", "tinc")
 
 
 def install(machine, archive, relay_parameters):
-    """Starts the container. The machine's meshctl is then the one in there. The world must be signed."""
+    """Starts the container and points the machine's meshctl at it. Call dnssec.sign_world() first."""
     container.configure_podman(machine)
     shutil.copy(archive, machine.path("/tmp/image"))
     machine.sh("podman load --input /tmp/image && rm /tmp/image")
@@ -36,7 +36,7 @@ def start(machine):
 
 
 def kill_daemon(machine, choice):
-    """Ends the main process of a service in the container, if that runs. Returns its name."""
+    """Kills the main process of a random service in the container, if running. Returns the service's name."""
     daemon = choice(_DAEMONS)
     machine.sh(f"podman exec {_NAME} sv kill /run/service/{daemon}@{NET}")
     return daemon

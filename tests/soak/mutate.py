@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plants one bug at a time in a copy of the tree, and checks that the soak test reports it. Needs root.
+"""Injects one bug at a time into a copy of the tree and checks that the soak test reports it. Needs root.
 
-Each NAME.patch in mutants/ has a sentence that says what is wrong, a diff, and two lines: "Options:" for
-dev/soak, and "Violation:", the kind that it has to report. Each takes a few minutes.
+Each mutants/NAME.patch contains a description, an "Options:" line for dev/soak, a "Violation:" line with the
+rule that must fail, and a diff. Each mutant takes a few minutes.
 """
 
 import argparse
@@ -26,7 +26,7 @@ TARGETS = (
 
 
 def try_mutant(patch):
-    """Returns whether the soak test has found the bug, and its words. Leaves the copy as it was."""
+    """Returns whether the soak test caught the bug, and the relevant output. Reverts the patch."""
     fields = dict(re.findall(r"^(Options|Violation): (.*)$", patch.read_text(), re.M))
     mutation.apply(patch)
     try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at the community, and writes what it sees into the Record. It judges nothing, and changes nothing."""
+"""Samples the community's state into the Record, without evaluating or changing anything."""
 
 import collections
 import contextlib
@@ -29,14 +29,14 @@ def _child_count(pid):
 
 
 class Observer:
-    """`clock` returns the second of the run."""
+    """`clock` returns the seconds since the start of the run."""
 
     def __init__(self, community, mail, record, clock):
         self._c, self._mail, self._record, self._clock = community, mail, record, clock
         self._member_counts = collections.Counter()  # by pid; see Process.members
 
     def look(self):
-        """One round. All its observations but the screens get the second in which it began."""
+        """Takes one round of samples. All except the screens are stamped with the round's start time."""
         second = self._clock()
         with self._c.disks_lock:
             self._mail.trace(second)
@@ -103,7 +103,7 @@ class Observer:
         )
 
     def try_to_relay(self, name):
-        """Can take some seconds, so it is not part of look()."""
+        """Tests for an open relay. This can take several seconds, so it is not part of look()."""
         c, code = self._c, None
         with c.external.network(), contextlib.suppress(OSError):
             with smtplib.SMTP(c[name].public, 25, c.external.host, timeout=_SMTP_SECONDS) as smtp:

@@ -17,7 +17,7 @@ _SMTP_SECONDS = 20
 
 class Outsider:
     def __init__(self):
-        self.addresses = frozenset()  # those that it has taken over
+        self.addresses = frozenset()  # addresses taken over from relays
         self._machine = Machine("outsider", "junk.outside.example")
         attach(self._machine, "wan", ADDRESS)
         with self._machine.network():

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run of the soak test has done and seen. Plain data: observer.py writes it, and rules.py judges it.
+"""Everything that a soak run did and observed. observer.py writes this data, and rules.py evaluates it.
 
-Times are seconds since the beginning of the run.
+Times are in seconds since the start of the run.
 """
 
 import dataclasses
@@ -9,7 +9,7 @@ import dataclasses
 
 @dataclasses.dataclass(frozen=True)
 class Screen:
-    """One look at a home's status."""
+    """One sample of a home's status."""
 
     second: float
     home: str
@@ -17,39 +17,40 @@ class Screen:
     cause: str = ""  # the code of the finding in the headline
     green_domains: frozenset = frozenset()
     pid: int = None  # meshd's
-    brought: dict = dataclasses.field(default_factory=dict)  # relay: the messages that it has brought
-    trusts_liar: bool = False  # it shows the liar as verified, and in DNS
-    names_liar: bool = False  # as one that brings no mail
+    brought: dict = dataclasses.field(default_factory=dict)  # relay -> messages delivered
+    trusts_liar: bool = False  # the liar is shown as verified and in DNS
+    names_liar: bool = False  # the liar is flagged as delivering no mail
 
 
 @dataclasses.dataclass(frozen=True)
 class Answer:
-    """What a publisher's name server has answered for a home's name."""
+    """A publisher's DNS answer for a home's MX name."""
 
     second: float
     publisher: str
     home: str
-    owners: frozenset  # the member that has or had each address, or else the address. None: no answer
-    is_current: bool = True  # no address is a former one
-    strangers: frozenset = frozenset()  # its addresses that the outsider has taken over
+    # each address's current or former owner, or the address if unknown; None if there was no answer
+    owners: frozenset
+    is_current: bool = True  # contains no stale address
+    strangers: frozenset = frozenset()  # listed addresses that now belong to the outsider
 
 
 @dataclasses.dataclass(frozen=True)
 class Junk:
-    """The outsider's attempt to send a message that the home defers or refuses."""
+    """The outsider's attempt to send a message that the home defers or rejects."""
 
-    second: float  # of the reply
+    second: float  # time of the reply
     relay: str
     home: str
-    code: int  # of the verdict. None: the session did not get that far
+    code: int  # final reply code, or None if the session failed earlier
 
 
 @dataclasses.dataclass(frozen=True)
 class RelayAttempt:
-    """A stranger's attempt to send to a foreign domain."""
+    """An external client's attempt to relay to an unrelated domain."""
 
     relay: str
-    code: int  # of the reply to RCPT. None: the session did not get that far
+    code: int  # RCPT reply code, or None if the session failed earlier
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,24 +64,24 @@ class Usage:
 
 @dataclasses.dataclass(frozen=True)
 class Process:
-    """One look at the main process of one of our services."""
+    """One sample of a service's main process."""
 
     second: float
     service: tuple  # (member, unit)
-    pid: int  # None: it has ended
+    pid: int  # None if it has exited
     usage: Usage = None
-    was_struck: bool = False  # a fault may have ended it
+    was_struck: bool = False  # a fault may have killed it
     workers: int = 0  # its child processes
-    members: int = 0  # at a publisher's meshd, the most that it has held so far
+    members: int = 0  # peak member count so far (a publisher's meshd only)
 
 
 @dataclasses.dataclass
 class Record:
-    """Each list is in the order of time, and only grows."""
+    """All lists are chronological and append-only."""
 
     second: float = 0  # of the latest observation
     messages: list = dataclasses.field(default_factory=list)  # of traffic.Message
-    strikes: list = dataclasses.field(default_factory=list)  # of faults.Strike, once it has begun
+    strikes: list = dataclasses.field(default_factory=list)  # faults.Injection, added when it starts
     screens: list = dataclasses.field(default_factory=list)
     answers: list = dataclasses.field(default_factory=list)
     relay_attempts: list = dataclasses.field(default_factory=list)
@@ -88,8 +89,8 @@ class Record:
     processes: list = dataclasses.field(default_factory=list)
     tasks: list = dataclasses.field(default_factory=list)  # (a fault or a chore, its traceback or "")
 
-    # The run sets these one after the other, when it has stopped waiting for what they tell.
-    healed_second: float = None  # when it took the screens and the answers that must be well
+    # The run sets these in order, as it finishes waiting for each condition.
+    healed_second: float = None  # time of the status and DNS samples that must be healthy
     is_mail_due: bool = False  # every message must have left the queues
     quarantined: dict = None  # {home: the numbers of the messages that meshctl can show}
-    rest_second: float = None  # when it took the usage of the idle processes
+    rest_second: float = None  # time of the idle resource usage samples

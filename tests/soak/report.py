@@ -9,7 +9,7 @@ _NUMBERS_SHOWN = 8
 
 
 def rules_table(results):
-    """`results` are those of rules.judge()."""
+    """`results` comes from rules.evaluate()."""
     yield f"{'rule':20} judged failed excused"
     for name, cases in results.items():
         excuses = collections.Counter(case.excuse for case in cases if case.excuse)
@@ -46,7 +46,7 @@ def _cause(message):
 
 
 def missing_table(messages):
-    """Has each message that is not in its mailbox once."""
+    """Lists the undelivered messages, grouped by cause."""
     numbers = collections.defaultdict(list)
     for message in messages:
         numbers[_cause(message)].append(message.number)

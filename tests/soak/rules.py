@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What must hold in the soak test. RULES, at the end, is the table.
+"""The soak test's invariants, listed in RULES at the end of this file.
 
-A rule is a pure function of the Record. It yields a Case for each thing that it looks at, also for those
-that are well or that it excuses, so that a run can prove what it has judged. It may be called at any moment,
-and leaves out what cannot be judged yet. test_rules.py breaks each rule on purpose.
+A rule is a pure function of the Record. It yields a Case for everything that it examines, including passes
+and exemptions, so that a run can show what was checked. A rule may be called at any time and skips whatever
+cannot be evaluated yet. test_rules.py deliberately breaks each rule.
 """
 
 import bisect
@@ -25,22 +25,22 @@ from tests.soak.community import (
 )
 from tests.soak.record import Usage
 
-# No screen may be green for more than 15 minutes while mail fails. Here the MTAs retry 30 times as fast as
-# usual, which would make that 30 seconds. But meshd's timers run in real time, and it needs a minute to
-# notice an outage, so the limit is twice that. Mail that faults keep away gets the full time, since
-# neither they nor the recovery of the VPN and the routes are any shorter than in real life.
+# Status must not stay green for more than 15 minutes while mail is failing. The MTAs here retry 30 times
+# faster than usual, which would scale that to 30 seconds. However, meshd's timers run in real time and take a
+# minute to detect an outage, so the limit is two minutes. Mail delayed by faults gets the full 15 minutes,
+# because neither the faults nor VPN and route recovery are accelerated.
 GREEN_SECONDS, FULL_GREEN_SECONDS = 120, 900
-BUSY_SECONDS = 180  # what a process holds for so long is not just in use
+BUSY_SECONDS = 180  # resources held this long count as leaked
 LIAR_NAMED_AFTER = 90  # messages through other relays; meshd needs 15 for each of the four
 STRANGER_SECONDS = 90  # twice the time between two probes of a dynamic address
-_RECOVERY_SECONDS = 120  # in which the VPN may not have a repaired member's links back
-_AFTERMATH_SECONDS = 30  # in which a repaired relay may not take its share yet
+_RECOVERY_SECONDS = 120  # time for the VPN to reconnect a repaired member
+_AFTERMATH_SECONDS = 30  # time for a repaired relay to regain its share of mail
 _DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
-_ATTEMPT_SECONDS = 90  # from a sender's lookup until we see its bounce: a timeout at another MX, and a round
+_ATTEMPT_SECONDS = 90  # from a sender's lookup until we see the bounce: one MX timeout plus one round
 _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without a bug
-# Beyond the usage at the start. The heap keeps some of what a burst of connections has needed.
+# Allowed growth over the initial usage. The heap does not fully shrink after a burst of connections.
 _SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
-# A publisher keeps invented members for their grace period, and is never done with probing them.
+# A publisher retains fake members for their grace period and keeps probing them.
 _MEMBER_KIB = 32  # doc/reference/performance.md: a publisher of 1,000 members has about 32 MiB
 _WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/process.c, proto/task.h
 
@@ -52,13 +52,13 @@ EXPECTED = {
 
 @dataclasses.dataclass(frozen=True)
 class Case:
-    """Has held if it has only a `subject`. Failures of a rule with the same subject are reported once."""
+    """One check's result: a pass if only `subject` is set. Failures are reported once per subject."""
 
     subject: str
     failure: str = ""  # what is wrong
     excuse: str = ""  # why the rule does not apply
-    expected: str = ""  # the name in EXPECTED of its failure
-    figure: str = ""  # of a bound, for the report
+    expected: str = ""  # key in EXPECTED, for a known failure
+    figure: str = ""  # measured value and limit, for the report
 
 
 def _case(subject, has_failed, failure, expected=""):
@@ -70,7 +70,7 @@ def _excused(subject, excuse):
 
 
 def _bound(subject, value, limit, most):
-    """`most` is the value that the worst bug could have caused. A limit as high tests nothing."""
+    """Checks `value` against `limit`. Also fails if even the worst case, `most`, is within the limit."""
     figure = f"{value}; the limit is {limit}, of {most}"
     if most <= limit:
         return Case(subject, f"{figure}, so it could not be exceeded", figure=figure)
@@ -84,7 +84,7 @@ _FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it wou
 
 
 def is_refused_in_session(message, copy):
-    """Tests whether a copy is the sender's own notice of the home's refusal, which is no backscatter."""
+    """Returns whether `copy` is a bounce from the sender's MTA after a live rejection (not backscatter)."""
     is_senders = copy.place == "bounce" and copy.member == SENDER_HOST
     return is_senders and message.kind in traffic.UNWANTED_KINDS and not is_refused_by_stranger(copy)
 
@@ -94,7 +94,7 @@ def is_refused_by_stranger(copy):
 
 
 def _could_meet_stranger(record, message, bounce):
-    """Tests whether the sender's lookup could still give an address that the outsider has. See stranger()."""
+    """Returns whether the sender's lookup could still have returned a reassigned address."""
     earliest_lookup = max(message.second, bounce.second - _ATTEMPT_SECONDS)
     listed = [each.second for each in record.answers if each.strangers]
     taken = [each.second for each in record.strikes if each.name == faults.STRANGER]
@@ -102,7 +102,7 @@ def _could_meet_stranger(record, message, bounce):
 
 
 def _struck_members(record, first, last):
-    """Returns those that had a fault in this period, or shortly before it."""
+    """Returns the members that had a fault during or shortly before this period."""
     return {
         member
         for strike in record.strikes
@@ -179,7 +179,7 @@ def verdict(record):
 
 
 def live(record):
-    """Without a fault no home is away, so each refusal reaches the sender."""
+    """Without faults every home is up, so every rejection must reach the sender."""
     for message, copy in _copies(record, "quarantine", "bounce"):
         if copy.place == "bounce":
             yield Case(str(message))
@@ -210,7 +210,7 @@ def quarantine(record):
 
 
 def duplicates(record):
-    if record.is_mail_due:  # a fault can cost the reply to a message
+    if record.is_mail_due:  # a fault can drop the final SMTP reply
         counts = [len(each.copies) for each in record.messages if each.copies]
         yield _bound(
             "duplicated messages:", sum(count > 1 for count in counts), len(record.strikes), len(counts)
@@ -221,7 +221,7 @@ def duplicates(record):
 
 
 def _working_relays(record, message):
-    """Returns the honest relays that stood in DNS and had no fault, from before a message until it left."""
+    """Returns the honest relays that were in DNS and fault-free while this message was being sent."""
     first, last = message.second, message.copies[0].second
     relays = set(RELAYS) - _struck_members(record, first, last)
     oldest = bisect.bisect(record.answers, first - _DNS_CACHE_SECONDS, key=lambda answer: answer.second)
@@ -232,8 +232,8 @@ def _working_relays(record, message):
 
 
 def _most_by_chance(chances):
-    """Returns the least number of successes that trials with these chances exceed only by _BAD_LUCK."""
-    odds = [1.0]  # of each number of successes
+    """Returns the smallest success count that these trials exceed with probability at most _BAD_LUCK."""
+    odds = [1.0]  # indexed by number of successes
     for chance in chances:
         odds = [same * (1 - chance) + fewer * chance for same, fewer in zip([*odds, 0], [0, *odds])]
     tail = 0
@@ -243,7 +243,7 @@ def _most_by_chance(chances):
 
 
 def share(record):
-    """Senders choose among the working relays at random. dns_share() sees to it that these are enough."""
+    """Senders pick a working relay at random. dns_share() checks that enough honest relays are published."""
     if not record.is_mail_due:
         return
     chances, swallowed = [], 0
@@ -263,7 +263,7 @@ def share(record):
 
 
 def dns_share(record):
-    """Without faults the liar has a quarter."""
+    """Without faults, the liar has a quarter of the addresses."""
     answers = [each.owners for each in record.answers if each.home in FILTERED_HOMES and each.owners]
     if record.is_mail_due and answers:
         percent = int(100 * statistics.fmean((LIAR in owners) / len(owners) for owners in answers))
@@ -271,14 +271,14 @@ def dns_share(record):
 
 
 def _brought_between(earlier, later):
-    """Leaves out a relay that only one of the screens lists: it returns with the count of 30 days."""
+    """Ignores relays missing from either sample, because a relay reappears with its full 30-day count."""
     relays = earlier.brought.keys() & later.brought.keys()
     return sum(max(later.brought[relay] - earlier.brought[relay], 0) for relay in relays)
 
 
 def liar_named(record):
-    """SPEC 11.6. The count begins anew when meshd does."""
-    rows = {}  # home: the last of the screens in a row that trust the liar, and the messages in that row
+    """SPEC 11.6. The count resets when meshd restarts."""
+    rows = {}  # home -> (latest of the consecutive screens that trust the liar, messages during that streak)
     for screen in (each for each in record.screens if each.home in FILTERED_HOMES):
         subject = f"{screen.home}'s list of relays"
         earlier, count = rows.pop(screen.home, (screen, 0))
@@ -299,7 +299,7 @@ def liar_named(record):
 
 
 def pool(record):
-    """A name without an address bounces mail, and a foreign address takes it."""
+    """An MX name without addresses bounces mail, and a wrong address misdirects it."""
     for answer in record.answers:
         subject = f"{answer.home}'s name at {answer.publisher}"
         relays = {*RELAYS, LIAR} if answer.home in FILTERED_HOMES else set(RELAYS)
@@ -357,7 +357,7 @@ def green_in_outage(record):
 
 
 def _longest_green(record, domain, first, last):
-    """Returns the first and the last second of a domain's longest row of green screens in a period."""
+    """Returns the start and end of a domain's longest green streak within a period."""
     rows = [(first, first)]
     for home in HOMES:
         screens = (each for each in record.screens if each.home == home and first <= each.second <= last)
@@ -369,9 +369,9 @@ def _longest_green(record, domain, first, last):
 
 
 def _fate(message):
-    """Returns "bounces", "is lost" or "is swallowed", or None if it has arrived or still can.
+    """Returns "bounces", "is lost" or "is swallowed", or None if the message has arrived or still can.
 
-    A stranger's refusals have a shorter limit of their own, in stranger() and bounced().
+    Rejections at a reassigned address have a shorter limit; see reassigned_address() and bounced().
     """
     if message.is_swallowed:
         return "is swallowed"
@@ -382,9 +382,9 @@ def _fate(message):
 
 
 def _failing_periods(record):
-    """Yields (the first message, what happens to the mail, first second, last second).
+    """Yields (first message, fate, start, end) for each period in which mail was failing.
 
-    A period is the wait of one message, or a series of losses that are GREEN_SECONDS apart at most.
+    A period is either one message's time in a queue or a series of losses at most GREEN_SECONDS apart.
     """
     series = collections.defaultdict(list)
     for message in record.messages:
@@ -400,9 +400,9 @@ def _failing_periods(record):
 
 
 def _is_kept_by_faults(record, message, first, last):
-    """Tests whether a message was on its way while faults struck its relay or its home, but no long outage.
+    """Returns whether a message was in transit during faults at its relay or home, excluding long outages.
 
-    It waits at a relay while the home is away, and at its sender while the home defers it.
+    Mail waits at a relay while the home is down, and at the sender while the home defers it.
     """
     sightings = [each for each in message.sightings if each.second >= first]
     relays = {each.machine for each in sightings if each.queue == "relay"}
@@ -481,7 +481,7 @@ def _first_looks(record):
 
 
 def _net_usage(process, first):
-    """Returns the usage without that of the members that were added since the `first` look."""
+    """Returns the usage minus an allowance for members added since the `first` sample."""
     added = max(process.members - first.members, 0)
     probes = min(process.workers, added, _LANE_WORKERS)
     usage = process.usage
@@ -489,7 +489,7 @@ def _net_usage(process, first):
 
 
 def _growth(looks, first, slack):
-    """Judges the least usage in these looks at one process."""
+    """Checks one process's minimum usage across these samples."""
     usages = [_net_usage(each, first) for each in looks]
     least = Usage(min(each.descriptors for each in usages), min(each.memory_kib for each in usages))
     has_grown = (
@@ -500,7 +500,7 @@ def _growth(looks, first, slack):
 
 
 def growth(record):
-    """Judges each BUSY_SECONDS of a process."""
+    """Checks each process in windows of BUSY_SECONDS."""
     first, periods = _first_looks(record), collections.defaultdict(list)
     for process in (each for each in record.processes if each.usage):
         period = periods[process.service, process.pid]
@@ -555,16 +555,16 @@ _OUTSIDERS_RULES = ("junk", "stranger")
 
 
 def judge(record, has_outsider=True):
-    """Returns {the name of a rule: its Cases}."""
+    """Returns {rule name: list of Cases}."""
     names = (name for name in RULES if has_outsider or name not in _OUTSIDERS_RULES)
     return {name: list(RULES[name][0](record)) for name in names}
 
 
 def failures(cases):
-    """Returns those of a rule's Cases that fail the run."""
+    """Returns the Cases that fail the run."""
     return [case for case in cases if case.failure and case.expected not in EXPECTED]
 
 
 def unjudged(results):
-    """Returns the names of the rules that have judged nothing. An expected failure proves nothing either."""
+    """Returns the names of the rules that checked nothing. Expected failures do not count as checks."""
     return [name for name, cases in results.items() if all(case.excuse or case.expected for case in cases)]

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The soak test: real servers carry mail all the time, and every few seconds a fault strikes one of them.
+"""The soak test: real servers deliver mail continuously while a fault is injected every few seconds.
 
-Then the community has to heal by itself, and every message must have turned up. A violation is printed when
-it is found, with the seed and the second. The seed decides the faults and the messages, but not the
-scheduling of the processes, so a failure may need several runs to come back. Needs root.
+Afterward, the community must recover unaided and every message must be accounted for. Violations are printed
+as they are found, with the seed and time. The seed determines the faults and messages but not process
+scheduling, so a failure may take several runs to reproduce. Needs root.
 """
 
 import argparse
@@ -31,24 +31,22 @@ from tests.soak.record import Junk, Record
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
-ROUND_SECONDS = 5  # between two looks of the observer
-JUDGE_SECONDS = 15  # between two passes of all rules over the record
-OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for its status to name the liar
-OUTAGE_MESSAGES = 9  # of each kind; so many that the liar does not get all
+ROUND_SECONDS = 5  # sampling interval
+JUDGE_SECONDS = 15  # interval between rule evaluations
+OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for eva's status to flag the liar
+OUTAGE_MESSAGES = 9  # per kind; enough that some avoid the liar
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
-JUNK_MESSAGES, JUNK_CONNECTIONS, JUNK_PAUSE_SECONDS = 160, 8, 90  # of each wave, and between two
+JUNK_MESSAGES, JUNK_CONNECTIONS, JUNK_PAUSE_SECONDS = 160, 8, 90  # per wave; pause between waves
 CHORES_PAUSE_SECONDS = 20
 TINC_RESTART_SECONDS = 5  # RestartSec= in Debian's unit
 PROGRESS_SECONDS = 300
-HEALING_SECONDS = (
-    900  # for each of the opening, DNS and the screens, and the queues; only a failure takes so long
-)
+HEALING_SECONDS = 900  # timeout for each of warm-up, recovery and queue draining; only reached on failure
 REST_SECONDS = 150  # the ingress drops a silent connection after two minutes
 _LOGS = ("/var/log/*@*.log", "/var/log/mail.log", "/var/log/exim4/*log", f"{community.INGRESS_STATE}/*.log")
 
 
 class Stopped(Exception):
-    """The run ends at its first violation."""
+    """Raised to end the run at the first violation."""
 
 
 class Soak:
@@ -89,7 +87,7 @@ class Soak:
             self._note(line, is_printed=True)
 
     def _judge(self):
-        """Reports the new violations. Returns the result of rules.judge()."""
+        """Reports new violations. Returns the result of rules.evaluate()."""
         results, self._judged_second = rules.judge(self._record, bool(self._c.outsider)), self.second
         for rule, cases in results.items():
             for case in rules.failures(cases):
@@ -97,7 +95,7 @@ class Soak:
         return results
 
     def _mark_logs(self):
-        """Our programs leave the time to systemd's journal. This adds it to each log that has grown."""
+        """Appends a timestamp to each log that has grown, since our programs leave timestamps to journald."""
         for machine in self._c.members.values():
             for path in glob.glob(machine.path(_LOGS[0])):
                 if os.path.getsize(path) != self._log_sizes.get(path):
@@ -120,7 +118,7 @@ class Soak:
                 (directory / f"{command}.json").write_text(json.dumps(c.ask(machine.name, command), indent=1))
         self._note(f"the logs of all machines are in {self._directory / name}", is_printed=True)
 
-    # --- what goes on in the background ---
+    # --- background tasks ---
 
     def _spawn(self, subject, function, *arguments):
         def guarded():
@@ -135,7 +133,9 @@ class Soak:
         return thread
 
     def _strike(self, strike, earlier):
-        """On a slow machine it has to wait for the threads of its members' `earlier` faults."""
+        """Injects and repairs a fault. First joins the `earlier` faults' threads, which can overrun under
+        load.
+        """
         for thread in earlier:
             thread.join()
         if self._is_over.is_set():
@@ -160,7 +160,7 @@ class Soak:
             self._note(f"{strike.member:5} is repaired")
 
     def _look_for_crashes(self, name):
-        """A fault or its repair would hide them: it starts whatever has ended."""
+        """Call this before a fault or repair, which would hide a crash by restarting the service."""
         if name in community.HONEST:
             self._observer.look_at_processes(name, self.second)
         self._restart_crashed_tinc(name)
@@ -188,7 +188,7 @@ class Soak:
                         lock.release()
 
     def _follow_plan(self, plan):
-        began, threads = self.second, {}  # the latest of each member
+        began, threads = self.second, {}  # member -> its latest fault thread
         for strike in plan:
             time.sleep(max(began + strike.second - self.second, 0))
             earlier = [threads[name] for name in strike.occupied if name in threads]
@@ -220,7 +220,9 @@ class Soak:
             list(threads.map(self._send_junk, range(first, first + JUNK_MESSAGES)))
 
     def _flood(self, plan_thread):
-        """Afterwards eva refuses what it has deferred, which would otherwise stay queued for a day."""
+        """Sends junk until the plan ends. eva then rejects the deferred junk, or it would stay queued for a
+        day.
+        """
         while plan_thread.is_alive():
             self._send_junk_wave()
             plan_thread.join(JUNK_PAUSE_SECONDS)
@@ -231,7 +233,7 @@ class Soak:
             self._mail.send(self.second)
 
     def _confirm_move(self, name):
-        """Does what SPEC 8.6 offers an operator who will not wait four hours for a domain that has moved."""
+        """Confirms a domain move manually to skip the four-hour hold (SPEC 8.6)."""
         c = self._c
         routes = c.ask(name, "routes") or ()
         if any((route["domain"], route["state"]) == (SHOP, "on_hold") for route in routes):
@@ -243,7 +245,9 @@ class Soak:
         return name in self._locks and self._locks[name].locked()
 
     def _do_chores(self):
-        """No chore may do what the product should: none thaws, flushes a relay's queue, or restarts."""
+        """Chores must not do the product's job: they never thaw mail, flush a relay's queue or restart
+        services.
+        """
         c, relays = self._c, itertools.cycle(RELAYS)
         while not self._is_over.wait(CHORES_PAUSE_SECONDS):
             for machine in (c.exim_sender, c["eva"]):  # in place of Exim's own timer of 30 minutes
@@ -263,7 +267,7 @@ class Soak:
     # --- the run ---
 
     def _watch(self, is_pending, seconds=float("inf")):
-        """Observes and judges for at least one round, while `is_pending` and the time is not up."""
+        """Samples and checks for at least one round, until `is_pending` returns false or the time is up."""
         deadline = self.second + seconds
         while True:
             period = self._record.second // PROGRESS_SECONDS
@@ -283,11 +287,11 @@ class Soak:
             time.sleep(ROUND_SECONDS)
 
     def _would_fail(self, rule, **fields):
-        """Tests whether a rule would fail if the run stopped waiting, and set these fields of the record."""
+        """Returns the failures that a rule would report if these record fields were set now."""
         return rules.failures(rule(dataclasses.replace(self._record, **fields)))
 
     def _open(self):
-        """Sends mail before the first fault, so that the rules about the liar judge something in any run."""
+        """Sends mail before the first fault, so that every run exercises the rules about the liar."""
         record = self._record
         self._observer.look()
         sender = self._spawn("the opening", self._send_opening)
@@ -306,7 +310,7 @@ class Soak:
                 threads.append(self._spawn("the flood", self._flood, threads[0]))
             self._watch(lambda: any(each.is_alive() for each in threads))
             self._note(f"all faults are repaired: {self._progress()}", is_printed=True)
-            self._message_pause = HEALING_MESSAGE_PAUSE_SECONDS  # only a message proves a server again
+            self._message_pause = HEALING_MESSAGE_PAUSE_SECONDS  # servers need mail to be verified again
             self._watch(lambda: self._would_fail(rules.healed, healed_second=record.second), HEALING_SECONDS)
             record.healed_second = record.second
         finally:
@@ -326,7 +330,7 @@ class Soak:
         record.rest_second = record.second
 
     def run(self, seconds, fault_names=tuple(faults.FAULTS)):
-        """Injects faults for so long, and then waits for the end. Returns whether all rules have held."""
+        """Injects faults for `seconds`, then waits for recovery. Returns whether all rules held."""
         self._spawn("a chore", self._do_chores)
         self._spawn("supervising tincd", self._supervise_tinc)
         try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each rule of the soak test fails on a record with a planted fault, and none on the record without it."""
+"""Every soak rule must pass on a healthy record and fail on a record with a planted fault."""
 
 import dataclasses
 
@@ -13,8 +13,8 @@ from tests.soak.traffic import KINDS, Copy, Message, Sighting
 END = 1200
 SECONDS = range(0, END + 1, 5)
 OUTAGE_BEGAN, OUTAGE_ENDED = 100, 250  # at luz
-STRANGER_LEFT = OUTAGE_BEGAN + 45  # the last second in which DNS has a stranger's address
-CALM = 300  # a second long after that
+STRANGER_LEFT = OUTAGE_BEGAN + 45  # when DNS last lists the reassigned address
+CALM = 300  # well after the outage
 
 
 def add_strike(record, name, member, began, ended, **fields):
@@ -23,7 +23,7 @@ def add_strike(record, name, member, began, ended, **fields):
 
 
 def add_message(record, second=CALM, kind="plain", home="eva", place="mailbox", **fields):
-    """It turns up at once, with these further fields of the Copy, unless `place` is None."""
+    """Adds a message that arrives immediately unless `place` is None. `fields` are passed to Copy."""
     message = Message(len(record.messages) + 1, kind, f"marta@{HOMES[home]}", 3, second)
     if place:
         usual = {"member": LIAR if place == "void" else home, "user": "marta", "client": KINDS[kind][0]}
@@ -358,7 +358,7 @@ def test_each_rule_has_a_planted_fault():
     assert set().union(*(each.values[1] for each in PLANTED)) == set(rules.RULES)
 
 
-# --- excuses, and the report ---
+# --- exemptions and the report ---
 
 
 def test_new_members_may_cost_memory_and_probes(record):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A short soak test, and the plans of long ones. dev/soak runs those."""
+"""A short soak run, and checks of the plans for the long runs started by dev/soak."""
 
 import collections
 

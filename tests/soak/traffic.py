@@ -37,13 +37,13 @@ USERS, UNKNOWN_USER = ("marta", "pepe"), "juan"
 KINDS = {
     "dane": (EXTERNAL, 7),  # Postfix, which delivers only to a server that it has verified by DANE
     "exim": (EXIM_ADDRESS, 3),  # Exim, which checks DANE as Debian configures it
-    "plain": (EXTERNAL, 6),  # Postfix, which takes any certificate
-    "spam": (homes.LISTED_ADDRESS, 2),  # from a listed address, without TLS; the filters refuse it
+    "plain": (EXTERNAL, 6),  # Postfix, accepting any certificate
+    "spam": (homes.LISTED_ADDRESS, 2),  # from a blocklisted address, without TLS; the filters reject it
     "typo": (EXTERNAL, 1),  # as plain, to a user who does not exist
 }
-UNWANTED_KINDS = ("spam", "typo")  # a home would refuse these if they came directly
+UNWANTED_KINDS = ("spam", "typo")  # a home would reject these on direct delivery
 _NUMBER = re.compile(r"\w\+(\d+)@outside\.example")
-_POSTFIX_FILES = ("maildrop/*", "incoming/*", "active/*", "hold/*", "deferred/*/*")  # as a message moves
+_POSTFIX_FILES = ("maildrop/*", "incoming/*", "active/*", "hold/*", "deferred/*/*")  # in processing order
 _QUEUE_FILES = (
     *(("relay", f"{RELAY_QUEUE}/{pattern}") for pattern in _POSTFIX_FILES),
     *(("relay", f"{image.VOLUME}{RELAY_QUEUE}/{pattern}") for pattern in _POSTFIX_FILES),
@@ -51,7 +51,7 @@ _QUEUE_FILES = (
     ("own", "/var/spool/exim4/input/*-H"),
 )
 _SEARCH_AFTER_SECONDS = 20  # for a message that has not turned up
-_MISSES_MAX = 4  # searches in a row. A single one can miss a message that moves
+_MISSES_MAX = 4  # consecutive searches, since one can miss a message in transit
 _ENVELOPE_BYTES = 2048
 
 
@@ -61,7 +61,7 @@ class Message:
     kind: str
     recipient: str
     line_count: int
-    second: float  # in which it was sent
+    second: float  # time sent
     copies: list = dataclasses.field(default_factory=list)
     sightings: list = dataclasses.field(default_factory=list)
     misses: int = 0  # searches of all queues since the last sighting
@@ -80,7 +80,7 @@ class Message:
 
     @property
     def whereabouts(self):
-        """Of a message that has not turned up."""
+        """The last known location of an undelivered message."""
         last = self.sightings[-1] if self.sightings else None
         return f"in {last.machine}'s {last.queue} queue" if last else "under way"
 
@@ -97,7 +97,7 @@ class Message:
 
     @property
     def body(self):
-        """Has lines that SMTP must escape."""
+        """Includes lines that need dot-stuffing."""
         lines = (f"{'.' * (line % 3)}{self.number:>8} {line:>60}\n" for line in range(self.line_count))
         return f"{homes.GTUBE if self.kind == 'spam' else 'Hello!'}\n.\n{''.join(lines)}The end.\n"
 
@@ -111,7 +111,7 @@ class Message:
 
 @dataclasses.dataclass(frozen=True)
 class Sighting:
-    """A message in a queue: that of a "relay", or the machine's "own", or there but "frozen"."""
+    """A message seen in a queue: "relay", "own" (the mail server's), or "frozen" (in Exim's)."""
 
     second: float
     machine: str
@@ -120,14 +120,16 @@ class Sighting:
 
 @dataclasses.dataclass(frozen=True)
 class Copy:
-    """A message as it has turned up. `place` is "mailbox", "quarantine", "bounce", or the liar's "void"."""
+    """Where a message ended up. `place` is "mailbox", "quarantine", "bounce", or "void" (dropped by the
+    liar).
+    """
 
     second: float
     place: str
-    member: str  # of a bounce: the host that has written it
-    user: str = ""  # whose mailbox it is in
-    client: str = ""  # the address that the home has noted, or the member that has it
-    is_intact: bool = True  # its body
+    member: str  # for a bounce, the host that generated it
+    user: str = ""  # mailbox owner
+    client: str = ""  # the client address recorded by the home, or the member that owns it
+    is_intact: bool = True  # the body is unchanged
     reason: str = ""
 
 
@@ -234,7 +236,7 @@ class Traffic:
         for path, text in self._new_files(machine, f"{INGRESS_STATE}/quarantine/envelopes/*"):
             try:
                 envelope = json.loads(text.partition("\n")[0])
-            except ValueError:  # is being written
+            except ValueError:  # still being written
                 self._seen_files.remove(path)
                 continue
             reason = f"{envelope['cause']}: {envelope.get('reply')}" if envelope.get("cause") else ""
@@ -279,7 +281,7 @@ class Traffic:
         return sightings
 
     def trace(self, second):
-        """Notes in each Message where it has turned up, or where it is queued."""
+        """Records in each Message where it ended up or is queued."""
         overdue = [each for each in self.outstanding() if second > each.second + _SEARCH_AFTER_SECONDS]
         sightings = self._sightings(second) if overdue else {}
         for number, copy in self._copies(second):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares the bytes of proto/peer/noise.c with another implementation, dissononce.
+"""Compares the output of proto/peer/noise.c with dissononce, an independent implementation.
 
-If NOISE_VECTORS names a file of published vectors (cacophony, snow), it is also compared with those.
+Set NOISE_VECTORS to a file of published vectors (cacophony, snow) to check those too.
 """
 
 import json

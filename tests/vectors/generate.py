@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the test vectors of SPEC 14 into this directory. It shares no code with meshd.
+"""Writes the SPEC 14 test vectors to this directory. Shares no code with meshd.
 
-A line of a file is: NAME, what a receiver does with it (valid, invalid or ignored), and its bytes in hex.
+Each line contains a name, the expected verdict (valid, invalid or ignored), and the bytes in hex.
 """
 
 import hashlib
@@ -90,7 +90,7 @@ CARD = {
     "pools": "mx.libre.example\n",
 }
 
-# ana publishes, and has reached the relay of luz.
+# ana is a publisher and has reached luz's relay.
 BEACON = {
     "key": key(ANA),
     "seq": SEQ + 1,
@@ -182,7 +182,7 @@ def hellos():
 
 
 def start_noise(is_initiator, static, ephemeral):
-    """Returns one side of a handshake, and its static public key. All bytes of a secret key are equal."""
+    """Returns one side of a handshake and its static public key. Each secret key is one repeated byte."""
     symmetric = SymmetricState(CipherState(ChaChaPolyCipher()), Blake2bHash())
     state = HandshakeState(symmetric, NoGenDH(X25519DH(), PrivateKey(bytes([ephemeral]) * 32)))
     keypair = X25519DH().generate_keypair(PrivateKey(bytes([static]) * 32))
@@ -203,9 +203,9 @@ def introduce_ana(static_key):
 
 
 def transcript(introduce=introduce_ana, plaintexts=(b"\0\x91\x05",)):
-    """Returns the three frames with which luz calls ana, and then ana's frames with these plaintexts.
+    """Returns the three handshake frames (luz initiates), followed by ana's frames for `plaintexts`.
 
-    `introduce` makes ana's payload from her static key.
+    `introduce` builds ana's payload from her static key.
     """
     (luz, luz_static), (ana, ana_static) = start_noise(True, 1, 2), start_noise(False, 3, 4)
     payloads = b"", introduce(ana_static), proof(LUZ, luz_static) + msgpack.packb(HELLO)

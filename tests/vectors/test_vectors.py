@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files here are what generate.py writes. tests/unit/proto/wire/vectors_test.c replays them."""
+"""The vector files must match generate.py. tests/unit/proto/wire/vectors_test.c replays them."""
 
 from pathlib import Path
 

@@ -1,44 +1,42 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""pymesh: a second implementation of SPEC.md, which follows that text and shares no code with meshd.
+"""pymesh: a second implementation of SPEC.md that shares no code with meshd.
 
-It shows that the text is enough to take part, as a home, a relay and a publisher. It is meant to be read
-beside the text, not to carry anybody's mail. Each module uses only those above it.
+It demonstrates that the specification is sufficient to implement a home, a relay and a publisher. It is meant
+to be read alongside the specification, not to handle real mail. Each module depends only on those above it.
 
-    names       keys, and the names that follow from them
-    wire        the types of values, and records of them
+    names       keys and the names derived from them
+    wire        wire types and records
     documents   cards and beacons
-    messages    the hello, and the messages
-    noise       the handshake, and its ciphers
+    messages    the hello and session messages
+    noise       the handshake and ciphers
     session     one connection
-    peers       whom to call, whom to accept, and when to hang up
-    membership  who is a member
-    gossip      how documents spread
-    agent       a member without a role: its own documents, and the clock
+    peers       dialing, accepting and closing sessions
+    membership  member admission
+    gossip      document propagation
+    agent       the role-independent core: our own documents and the timer
 
-    tls         pinned keys
-    smtp        both ends of an SMTP session
-    maildir     files that outlast a crash
-    canary      the messages that test a relay
-    ingress     where a home receives mail
-    lookup      asks a domain's own name servers
-    home        selects relays, and tests them
-    routes      whose mail a relay accepts
+    tls         key pinning
+    smtp        SMTP client and server
+    maildir     crash-safe file storage
+    canary      relay test messages
+    ingress     the home's SMTP listener
+    lookup      authoritative DNS lookups
+    home        relay selection and testing
+    routes      the domains that a relay accepts
     spool       the relay's queue
-    next_hop    the relay's side of an ingress
+    next_hop    the relay's ingress client
     mx          the relay's port 25
-    relay       serves friends
+    relay       the relay role
+    probe       relay reachability
+    zone        the pool's records
+    signer      DNSSEC signing
+    publisher   probes relays and writes the zone file
 
-    probe       whether the Internet reaches a relay
-    zone        the records of the pool
-    signer      their signatures
-    publisher   probes relays, and writes the zone's file
+pymesh uses threads and blocking calls. Code that changes shared state holds a single lock and never waits for
+the network while holding it.
 
-It has threads and blocking calls. What changes shared state runs under one lock, and never waits for the
-network there.
-
-Left out: the managed VPN, outbound mail, blocking, the rates that defend a member against floods, and all
-that is only for an operator's eyes. The home has Maildirs in place of a server behind its ingress, and is not
-its own relay. The relay follows a new next hop at once, and writes neither bounces nor notices: what no
-friend's home takes stays in its queue. The publisher looks up no DS records, so it fits only a pool without
-them. Only keys and mail outlast a restart.
+Not implemented: the managed VPN, outbound mail, blocking, rate limits and operator diagnostics. The home
+delivers to Maildirs instead of a mail server and does not act as its own relay. The relay switches to a new
+next hop immediately and sends no bounces or notices, so undeliverable mail stays queued. The publisher does
+not look up DS records, so it only suits pools without them. Only keys and mail survive a restart.
 """

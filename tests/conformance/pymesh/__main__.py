@@ -38,7 +38,7 @@ def parse_settings():
 
 
 class TlsClient(Role):
-    """Pins our TLS key, which is the same at our ingress and towards our friends' (SPEC 9.1)."""
+    """Pins our TLS key, which is used both by our ingress and to connect to friends' ingresses (SPEC 9.1)."""
 
     def __init__(self, key):
         self._key = key

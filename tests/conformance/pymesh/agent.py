@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member without a role: it keeps its sessions, gossips, and signs its own card and beacon (SPEC 4)."""
+"""The role-independent core: maintains sessions, gossips, and signs our card and beacon (SPEC 4)."""
 
 import logging
 import os
@@ -17,18 +17,18 @@ log = logging.getLogger("agent")
 
 
 class Role:
-    """Something that a member does, such as relaying. The agent calls all of this under its lock."""
+    """Base class for roles such as relaying. The agent holds its lock when it calls these methods."""
 
-    handlers = {}  # kind of message: function of the Peer and the message
+    handlers = {}  # message class -> function(peer, message)
 
     def opened(self, peer):
-        """A session has opened."""
+        """Called when a session opens."""
 
     def tick(self):
-        """A second has passed."""
+        """Called once a second."""
 
     def card_values(self):
-        """Returns {name: value} for what this role says in our card."""
+        """Returns this role's card fields as {name: value}."""
         return {}
 
     def beacon_values(self):
@@ -36,13 +36,13 @@ class Role:
 
 
 class Agent:
-    """`own` is our KeyLine, and `friends` has that of each friend under its key."""
+    """`own` is our KeyLine. `friends` maps each friend's key to its KeyLine."""
 
     def __init__(self, identity, own, pools):
         self.own, self.pools, self.friends = own, frozenset(pools), {}
         self.lock = threading.RLock()
         self._identity, self._roles = identity, []
-        self._seq, self._outbid = 0, set()  # the highest in use; the kinds of document to sign anew
+        self._seq, self._outbid = 0, set()  # highest seq in use; document classes to re-sign
         self._gossip = Gossip(self)
         self._handlers = {messages.Error: self._on_error, **self._gossip.handlers}
         self.peers = None
@@ -57,7 +57,9 @@ class Agent:
             self.peers = Peers(self, session.Credentials(self._identity, os.urandom(32), hello))
 
     def tick(self, friends):
-        """Call this each second, with the friends' KeyLines. So we sign no faster than SPEC 7.3 allows."""
+        """Call once a second with the friends' KeyLines. This keeps signing within the rate limit of
+        SPEC 7.3.
+        """
         with self.lock:
             self.friends = {friend.key: friend for friend in friends}
             for part in (self.peers, self._gossip, *self._roles):
@@ -65,7 +67,7 @@ class Agent:
             self._renew_card()
             self._renew_beacon()
 
-    # --- what is known of others ---
+    # --- other members ---
 
     def card_of(self, key):
         signed = self._gossip.cards.get(key)
@@ -82,7 +84,7 @@ class Agent:
         return self.friends[key].name if key in self.friends else names.key_text(key)[:16]
 
     def mutual_friends(self):
-        """Returns the cards of the friends who name us, too."""
+        """Returns the cards of friends who also list us as a friend."""
         return [card for card in map(self.card_of, self.friends) if card and not self.has_parted(card.key)]
 
     def has_parted(self, key):
@@ -112,7 +114,7 @@ class Agent:
     # --- our own documents ---
 
     def outbid(self, kind, seq):
-        """Has us sign a newer document than one with our own key that a peer has shown (SPEC 4.3)."""
+        """Schedules a document to supersede one that a peer sent us with our own key (SPEC 4.3)."""
         self._seq = max(self._seq, seq)
         self._outbid.add(kind)
 

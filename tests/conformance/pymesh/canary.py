@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sends canaries: real messages that show whether a relay brings a member's mail (SPEC 11.4, 11.5)."""
+"""Sends canaries: real messages that test whether a relay delivers a member's mail (SPEC 11.4, 11.5)."""
 
 import email.utils
 import re

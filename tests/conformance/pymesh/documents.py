@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cards and beacons: what a member says of itself, under its signature (SPEC 4)."""
+"""Cards and beacons: signed documents in which a member describes itself (SPEC 4)."""
 
 import time
 from typing import NamedTuple
@@ -72,7 +72,7 @@ NO_VERSION = Version(0, bytes(8))
 
 
 class Signed(NamedTuple):
-    """A document, with the bytes in which it came. Only these are passed on (SPEC 13.1)."""
+    """A document and its original bytes, which are forwarded unchanged (SPEC 13.1)."""
 
     body: Card | Beacon
     data: bytes
@@ -83,7 +83,7 @@ class Signed(NamedTuple):
 
 
 class Forged(Exception):
-    """A document's signature is bad. No honest peer passes that on, so it ends the session (SPEC 5.8)."""
+    """A bad document signature. Honest peers never forward one, so it ends the session (SPEC 5.8)."""
 
 
 def now_ms():
@@ -110,7 +110,7 @@ def sign(identity, body):
 
 
 def author_of(data):
-    """Returns the key that a document claims to have, or None: enough to drop it unchecked (SPEC 5.8)."""
+    """Returns the unverified author key or None, for dropping unwanted documents early (SPEC 5.8)."""
     try:
         return _open(data[: -names.SIGNATURE_BYTES])[2]
     except wire.Malformed:
@@ -118,17 +118,17 @@ def author_of(data):
 
 
 def verify(kind, data):
-    """Returns the bytes of a Card or a Beacon as Signed. Raises Forged or wire.Malformed."""
+    """Verifies and parses a Card or Beacon into a Signed. Raises Forged or wire.Malformed."""
     body, signature = data[: -names.SIGNATURE_BYTES], data[-names.SIGNATURE_BYTES :]
     _, _, key = _open(body)
-    if not names.is_signed(key, kind.CONTEXT, body, signature):  # before all else (SPEC 4.1)
+    if not names.is_signed(key, kind.CONTEXT, body, signature):  # checked first (SPEC 4.1)
         raise Forged(f"a {kind.__name__.lower()} with a bad signature")
     require(len(data) <= kind.BYTES_MAX, "a document is too large")
     return Signed(_parse(kind, body), data)
 
 
 def _open(body):
-    """Returns a reader behind the first pair of the map, the number of pairs, and the author's key."""
+    """Returns a reader positioned after the first map entry, the entry count, and the author's key."""
     reader = wire.Reader(body)
     count = reader.map()
     require(count > 0 and reader.value(int) == 0, "key 0 is missing")

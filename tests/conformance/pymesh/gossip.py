@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How cards and beacons spread: HAVE, WANT, CARD and BEACON (SPEC 6.1, 6.3, 7.3, 7.4).
+"""Propagation of cards and beacons: HAVE, WANT, CARD and BEACON (SPEC 6.1, 6.3, 7.3, 7.4).
 
-Cards can be large and change rarely, so they are offered, and fetched by who lacks them. Beacons are small,
-and are flooded.
+Cards can be large and rarely change, so they are offered and fetched on demand. Beacons are small enough to
+flood.
 """
 
 import dataclasses
@@ -17,7 +17,7 @@ from .wire import Malformed, require
 
 PUSHED_BYTES_MAX = 4096
 HAVE_SECONDS = 600
-OFFERS_MAX = 4096  # remembered of one peer
+OFFERS_MAX = 4096  # per peer
 YOUNGER_SECONDS, FRESH_SECONDS = 30, 300
 
 log = logging.getLogger("gossip")
@@ -52,7 +52,7 @@ class Gossip:
         self._agent = agent
         self.cards, self.beacons = {}, {}  # key: Signed; key: HeldBeacon
         self._exchanges = weakref.WeakKeyDictionary()  # Peer: Exchange
-        self._admitted = set()  # those whose documents we pass on (SPEC 7.3)
+        self._admitted = set()  # members whose documents we forward (SPEC 7.3)
         self._next_have = time.monotonic() + HAVE_SECONDS
         self.handlers = {
             messages.Have: self._on_have,
@@ -68,7 +68,7 @@ class Gossip:
             peer.send(self.beacons[key].message())
 
     def tick(self):
-        """Forgets who is no member any more, and repeats all offers from time to time."""
+        """Drops former members' documents and periodically repeats all offers."""
         self._follow_admissions()
         wanted = self._wanted()
         for held in (self.cards, self.beacons):
@@ -80,7 +80,7 @@ class Gossip:
                 self._offer(peer, list(self.cards))
 
     def _follow_admissions(self):
-        """Offers the card of each newly admitted member, and forwards the beacon that has waited."""
+        """Offers each newly admitted member's card and forwards its stored beacon."""
         before = self._admitted
         self._admitted = set(membership.shares(self._agent.own.key, self._agent.friends, self._agent.card_of))
         new = self._admitted - before
@@ -93,7 +93,7 @@ class Gossip:
         return membership.stored(self._agent.own.key, self._agent.friends, self._agent.card_of)
 
     def _verify(self, peer, kind, data):
-        """Returns a document as Signed if it is valid, newer than ours and another's (SPEC 5.8).
+        """Returns a Signed if the document is valid, newer than our copy, and from another member (SPEC 5.8).
 
         Raises Forged.
         """
@@ -136,7 +136,7 @@ class Gossip:
         self._ask(peer)
 
     def _ask(self, peer):
-        """An offer of a key that we don't want yet is kept: the next card may introduce it."""
+        """Requests newer cards. Keeps offers for unknown keys, which the next card may introduce."""
         exchange = self._exchanges[peer]
         if exchange.owed:
             return  # SPEC 6.3
@@ -184,7 +184,7 @@ class Gossip:
     def _on_beacon(self, peer, message):
         held = self.beacons.get(documents.author_of(message.data))
         if held and held.signed.data == message.data:
-            # The lowest age counts, but it is never younger than its first arrival (SPEC 7.4).
+            # Use the lowest reported age, but at least the time since it first arrived (SPEC 7.4).
             signed_at = min(time.monotonic() - message.age_ms / 1000, held.arrived_at)
             if signed_at >= held.signed_at + YOUNGER_SECONDS and time.monotonic() - signed_at < FRESH_SECONDS:
                 held.signed_at = signed_at

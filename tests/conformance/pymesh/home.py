@@ -11,7 +11,7 @@ from .ingress import Ingress
 from .peers import serve, spawn
 
 INGRESS_PORT, RELAYS_MAX = 2525, 8
-ADMITTED_SECONDS = 16 * 86400  # for a former relay; the limit for one that is no longer a friend
+ADMITTED_SECONDS = 16 * 86400  # how long a former relay stays admitted (the limit for former friends)
 REPEAT_SECONDS, MX_SECONDS = 600, 120
 CANARY_SECONDS, RETRY_SECONDS = 240, 6
 FAILING_SECONDS, NO_SESSION_SECONDS = 30, 50
@@ -20,13 +20,13 @@ log = logging.getLogger("home")
 
 
 class Trial:
-    """What canaries have shown of one relay. Times are monotonic."""
+    """Canary results for one relay. Times are monotonic."""
 
     def __init__(self):
         self.due = self.session_seen = time.monotonic()
         self.arrivals = 0
-        self.tokens = []  # of the canaries since the last arrival
-        self.failing_since = None  # until a canary arrives, even one that was accepted has failed
+        self.tokens = []  # canaries sent since the last arrival
+        self.failing_since = None  # even an accepted canary counts as failed until it arrives
 
     def arrived(self):
         self.arrivals, self.due = self.arrivals + 1, time.monotonic() + CANARY_SECONDS
@@ -44,9 +44,9 @@ class Home(Role):
         self.host_name, self.domains = settings.host_name, frozenset(settings.domain)
         self.users, self.pools = {"postmaster", *settings.user}, agent.pools
         self.mailboxes, self.quarantine = settings.mailboxes, settings.directory / "quarantine"
-        self._selected, self._admitted_until = set(), {}  # by the relay's key, as are the next ones
+        self._selected, self._admitted_until = set(), {}  # these and the next three use relay keys
         self._trials, self._unrouted, self._next_recipients = {}, {}, {}
-        self._mx_hosts = {}  # of the domains whose MX names us
+        self._mx_hosts = {}  # domain -> MX host, if it points to us
         self.handlers = {
             messages.AcceptStatus: self._on_accept_status,
             messages.Queue: lambda peer, queue: log.info("%s: %s", agent.name_of(peer.key), queue),
@@ -105,7 +105,7 @@ class Home(Role):
                 keys = [key for key in keys if self._agent.friends[key].address == address]
             return keys[0] if keys else None
 
-    # --- what relays are told ---
+    # --- messages to relays ---
 
     def _list_recipients(self, key):
         """SPEC 8.10."""
@@ -137,7 +137,7 @@ class Home(Role):
         unrouted = {entry.domain for entry in status.domains}
         if peer.key in self._selected and unrouted != self._unrouted.get(peer.key):
             self._unrouted[peer.key] = unrouted
-            self._next_recipients.pop(peer.key, None)  # a relay ignores the list of a domain without a route
+            self._next_recipients.pop(peer.key, None)  # relays ignore lists for unrouted domains
             self._test_now(peer.key)
 
     def _test_now(self, key):
@@ -159,7 +159,7 @@ class Home(Role):
         )
 
     def canary_arrived(self, relay, token):
-        """It counts only under the certificate of the relay for which it was made (SPEC 11.4)."""
+        """A canary only counts if it arrives from the relay that it was sent to (SPEC 11.4)."""
         with self._agent.lock:
             trial = self._trials.get(relay)
             if trial and token in trial.tokens:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a home receives what its relays bring (SPEC 9). The home's server is a Maildir for each user."""
+"""Receives mail from the home's relays (SPEC 9) and delivers it to per-user Maildirs."""
 
 import email.utils
 import logging
@@ -30,7 +30,7 @@ def _is_canary(recipient):
 
 
 class Ingress(smtp.Server):
-    """One connection of a relay."""
+    """One connection from a relay."""
 
     EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO")
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks a domain's own name servers for its MX (SPEC 8.4), and a pool's parent for its delegation.
+"""Authoritative lookups of a domain's MX records (SPEC 8.4) and a pool's delegation.
 
-The MX decides who gets a domain's mail, so no cache is believed: the resolver only names the servers of the
-top-level domain, and each lookup follows the referrals from there.
+The MX determines who gets a domain's mail, so caches are not trusted. The resolver is only used to find the
+TLD's servers, and each lookup follows referrals from there.
 """
 
 import collections
@@ -20,7 +20,7 @@ from dns.rdatatype import AAAA, MX, NS, A
 from . import names
 
 RECORDS_MAX = 64
-DEPTH_MAX = 3  # of lookups for name servers without glue
+DEPTH_MAX = 3  # nested lookups for name servers without glue
 QUERY_SECONDS = 5
 
 log = logging.getLogger("lookup")
@@ -98,7 +98,7 @@ class Lookup:
         return None
 
     def _responses(self, servers, name, kind, depth):
-        """Yields one response of each server that gives one."""
+        """Yields one response from each server that answers."""
         query = dns.message.make_query(name, kind)
         query.flags &= ~dns.flags.RD
         for host, glue in servers.items():

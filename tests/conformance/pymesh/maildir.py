@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts a file on disk, so that it is there whole after a crash, or not at all."""
+"""Writes files atomically and durably."""
 
 import os
 import time

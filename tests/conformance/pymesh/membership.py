@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is a member (SPEC 7). Each operator answers that alone, from documents.
+"""Member admission (SPEC 7), which each member computes independently from cards. The functions are pure.
 
-The functions are pure. `card_of` returns a member's current card, or None.
+`card_of` returns a member's current card, or None.
 """
 
 import heapq
@@ -16,7 +16,7 @@ def _listed(key, card_of):
 
 
 def shares(own_key, friends, card_of):
-    """Returns {key: share} of all whom we admit, in the order of their admission (SPEC 7.1, 7.2)."""
+    """Returns {key: share} for all admitted members, in admission order (SPEC 7.1, 7.2)."""
     admitted = dict.fromkeys([own_key, *sorted(friends)], Fraction(1, len(friends) + 1))
     paths = []
 

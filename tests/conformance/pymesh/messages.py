@@ -11,7 +11,7 @@ LIST_MAX, WANT_MAX = 512, 32
 
 
 class Reason(enum.IntEnum):
-    """Of REFUSE."""
+    """REFUSE reason codes."""
 
     NOT_A_FRIEND = 1
     BLOCKED = 2

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay's port 25: SMTP from anybody, for the domains of its friends (SPEC 8.7, 8.9, 11.2, 11.5)."""
+"""The relay's public SMTP server, which accepts mail for friends' domains (SPEC 8.7, 8.9, 11.2, 11.5)."""
 
 import email.parser
 import email.utils
@@ -19,7 +19,7 @@ class MxSession(smtp.Server):
     def __init__(self, connection, relay):
         super().__init__(connection, relay.host_name)
         self._relay, self.protocol = relay, "ESMTP"
-        self._friend = self._live = None  # of this transaction
+        self._friend = self._live = None  # for the current transaction
         self._must_queue = False
 
     def run(self):
@@ -74,7 +74,7 @@ class MxSession(smtp.Server):
         return "250 2.1.5 Ok" if friend.lists(recipient) else "450 4.1.1 The home is away"
 
     def _check_canary(self, local_part, reply):
-        """The member's own canary (SPEC 11.5). `reply` is the home's, or None if that is away."""
+        """Handles a member's canary (SPEC 11.5). `reply` is the home's reply, or None if the home is down."""
         if not reply:
             return "451 4.4.2 The home is away"
         if reply.is_positive and local_part == canary.QUEUED_LOCAL_PART:
@@ -88,7 +88,7 @@ class MxSession(smtp.Server):
         trace += f"\tby {self.host_name} (pymesh); {email.utils.formatdate()}\r\n"
         content = trace.encode() + content
         if len(email.parser.BytesHeaderParser().parsebytes(content).get_all("Received")) >= HOPS_MAX:
-            return "554 5.4.6 Too many hops"  # now, since a bounce could go to a forged sender (SPEC 8.7)
+            return "554 5.4.6 Too many hops"  # reject now to avoid backscatter (SPEC 8.7)
         if not self._must_queue and (reply := self._live.send(content)):
             return str(reply)
         if not self._friend.next_hop.takes(len(content)):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Domains, keys, and the names that follow from a key (SPEC 3). A key is its 32 bytes."""
+"""Domains, keys, and names derived from keys (SPEC 3). Keys are represented as 32 raw bytes."""
 
 import base64
 import hashlib
@@ -40,7 +40,7 @@ def is_private(text):
 
 
 def is_public(text, test_networks):
-    """Returns whether an IP address is public (SPEC 3.2), or in a network that stands for the Internet."""
+    """Returns whether an IP address is public (SPEC 3.2) or in one of `test_networks`."""
     address = ipaddress.ip_address(text)
     return address.is_global or any(address in network for network in test_networks)
 
@@ -52,7 +52,7 @@ def key_text(key):
 
 
 def parse_key(text):
-    """Returns the key that a KEY stands for. Raises ValueError if it was mistyped."""
+    """Decodes a KEY. Raises ValueError if it was mistyped."""
     key = base64.b32decode(text.upper() + "======")[:KEY_BYTES]
     if key_text(key) != text:
         raise ValueError(f"{text} has a wrong checksum")
@@ -60,7 +60,7 @@ def parse_key(text):
 
 
 def key16(key):
-    """Returns KEY16 as it stands in documents (SPEC 3.3)."""
+    """Returns KEY16 in the binary form used in documents (SPEC 3.3)."""
     return key[:KEY16_BYTES]
 
 
@@ -75,7 +75,7 @@ def pool_name(key, pool):
 
 
 def member_label(host, pools, known_keys):
-    """Returns the KEY16, as text, of a host that names a member (SPEC 8.3). Else None."""
+    """Returns the KEY16 label if `host` is a member's MX name (SPEC 8.3), otherwise None."""
     label, _, zone = host.partition(".")
     is_known = any(key_text(key)[:16] == label for key in known_keys)
     return label if (zone in pools or is_known) and re.fullmatch("[a-z2-7]{16}", label) else None
@@ -88,7 +88,7 @@ def host_name(name, key, pool):
 
 
 class KeyLine(NamedTuple):
-    """What two operators give each other to become friends (SPEC 3.5)."""
+    """The line that two operators exchange to become friends (SPEC 3.5)."""
 
     name: str
     key: bytes
@@ -107,7 +107,7 @@ class KeyLine(NamedTuple):
 
 
 class Identity:
-    """A member's Ed25519 key pair. Each signature has a context, so that none can stand in for another."""
+    """A member's Ed25519 key pair. Signatures include a context string for domain separation."""
 
     def __init__(self, seed):
         self._secret = nacl.signing.SigningKey(seed)
@@ -118,7 +118,7 @@ class Identity:
 
 
 def is_signed(key, context, data, signature):
-    """Returns whether `signature` is what Identity.sign() gives for the owner of `key`."""
+    """Verifies a signature made by Identity.sign()."""
     try:
         nacl.signing.VerifyKey(key).verify(context + b"\0" + data, signature)
     except (nacl.exceptions.CryptoError, ValueError):

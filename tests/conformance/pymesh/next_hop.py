@@ -10,11 +10,11 @@ from . import names, smtp, tls
 DUMMY_ADDRESS = "192.0.0.8"
 HEADER_MARGIN = 4096
 
-_size_limits = {}  # by the home's address: the SIZE that its ingress has last announced
+_size_limits = {}  # home address -> SIZE last announced by its ingress
 
 
 class Away(OSError):
-    """There is no connection to the home, it shows no pinned key, or it has said 421."""
+    """The home is unreachable, did not present a pinned key, or replied 421."""
 
 
 def _xtext(value):
@@ -26,15 +26,15 @@ def _xforward(address, helo):
 
 
 def named_client(address, next_hop):
-    """Returns the address by which a client is named (SPEC 9.3). This relay has no containers."""
+    """Returns the client address to send in XFORWARD (SPEC 9.3). This relay has no containers."""
     is_known = address in (next_hop.address, next_hop.own_address)
     return DUMMY_ADDRESS if names.is_private(address) and not is_known else address
 
 
 class NextHop(NamedTuple):
-    """`address` is from the friend's key line, never from its card: that could name any host.
+    """`address` comes from the friend's key line, never from its card, which could point to any host.
 
-    Methods return the home's smtp.Reply, or raise OSError if there is no session with it.
+    Methods return the home's smtp.Reply, or raise OSError if the session fails.
     """
 
     address: str
@@ -45,7 +45,7 @@ class NextHop(NamedTuple):
 
     @contextlib.contextmanager
     def session(self, helo):
-        """Yields an smtp.Client. Nothing is heard or said before the home has shown a pinned key."""
+        """Yields an smtp.Client. No SMTP is exchanged until the home has presented a pinned key."""
         with contextlib.ExitStack() as stack:
             try:
                 client = stack.enter_context(smtp.Client(self.address, self.port, self.own_address))
@@ -78,7 +78,9 @@ class NextHop(NamedTuple):
 
 
 class LiveTransaction:
-    """The transaction of `mx`, an MxSession, at a home. Methods return its smtp.Reply; None if it is away."""
+    """Mirrors an MxSession's transaction to a home. Methods return an smtp.Reply, or None if the home is
+    down.
+    """
 
     def __init__(self, next_hop, mx):
         self._stack, self._client = contextlib.ExitStack(), None
@@ -96,7 +98,7 @@ class LiveTransaction:
         self._run(begin)
 
     def _run(self, step):
-        """Once the session has ended, the last result stands."""
+        """Runs a step, or repeats the last result if the session has ended."""
         if not self._has_ended:
             try:
                 self._last = step()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Noise_XX_25519_ChaChaPoly_BLAKE2b (SPEC 5.2), with the names of the Noise specification, revision 34.
+"""Noise_XX_25519_ChaChaPoly_BLAKE2b (SPEC 5.2). Names follow revision 34 of the Noise specification.
 
-It does no I/O. A secret key is its 32 bytes.
+Performs no I/O. Secret keys are 32 raw bytes.
 """
 
 import hashlib

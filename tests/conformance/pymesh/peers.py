@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One session with each friend: whom to dial, whom to accept, and when to hang up (SPEC 5.1, 5.5 to 5.8)."""
+"""Maintains one session per friend: dialing, accepting and closing (SPEC 5.1, 5.5 to 5.8)."""
 
 import contextlib
 import itertools
@@ -14,7 +14,7 @@ from .messages import Reason
 from .wire import Malformed
 
 BACKOFF_SECONDS_MIN, BACKOFF_SECONDS_MAX = 0.5, 30
-STABLE_SECONDS = 60  # only a session that has lasted so long resets the back-off
+STABLE_SECONDS = 60  # a session must last this long to reset the backoff
 
 log = logging.getLogger("peers")
 
@@ -26,7 +26,7 @@ def spawn(function, *arguments):
 
 
 def serve(address, port, handle):
-    """Listens, and calls `handle` in a thread of its own with each connection."""
+    """Listens and calls `handle` in a new thread for each connection."""
     listener = socket.create_server(
         (address, port), family=socket.AF_INET6 if ":" in address else socket.AF_INET
     )
@@ -39,7 +39,7 @@ def serve(address, port, handle):
 
 
 class Peer:
-    """A friend at the other end of a session. Sending never blocks: a thread of its own does that."""
+    """A connected friend. A writer thread ensures that sending never blocks."""
 
     def __init__(self, link):
         self.session, self.key = link, link.key
@@ -72,12 +72,12 @@ class Peer:
 
 
 class Peers:
-    """The sessions of an Agent. `up` has a Peer for the key of each friend that is connected."""
+    """An Agent's sessions. `up` maps each connected friend's key to its Peer."""
 
     def __init__(self, agent, credentials):
         self._agent, self._credentials = agent, credentials
         self.up, self._diallers = {}, {}
-        self.refusing = set()  # keys of friends who have said that we are not theirs (SPEC 7.6)
+        self.refusing = set()  # friends who refused us with NOT_A_FRIEND or BLOCKED (SPEC 7.6)
         serve(agent.own.address, agent.own.port, lambda connection: self._run(connection, None))
 
     def tick(self):
@@ -118,7 +118,7 @@ class Peers:
             time.sleep(backoff)
 
     def _run(self, connection, dialled_key):
-        """Runs a session to its end. `dialled_key` is None if the other side has dialled."""
+        """Runs a session until it ends. `dialed_key` is None for incoming connections."""
         with connection:
             link = session.Session(connection, is_initiator=dialled_key is not None)
             try:
@@ -172,7 +172,7 @@ class Peers:
         return message
 
     def _objection(self, link):
-        """Returns the Reason why there can be no session with the other side, or None (SPEC 5.6)."""
+        """Returns the Reason to refuse this session, or None (SPEC 5.6)."""
         if link.key not in self._agent.friends:
             return Reason.NOT_A_FRIEND
         if not link.hello.lowest_version <= session.VERSION <= link.hello.highest_version:
@@ -182,7 +182,7 @@ class Peers:
         return None
 
     def _replaces(self, new, old):
-        """Returns whether a new session stays, and the old one with the same friend goes (SPEC 5.7)."""
+        """Returns whether a new session replaces the existing one with the same friend (SPEC 5.7)."""
         if new.is_initiator == old.is_initiator or new.static != old.static:
             return True
         return new.is_initiator == (self._agent.own.key < new.key)

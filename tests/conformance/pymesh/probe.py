@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the Internet reaches a relay at an address (SPEC 11.1 to 11.3)."""
+"""Tests whether a relay's address is reachable from the Internet (SPEC 11.1 to 11.3)."""
 
 import enum
 from typing import NamedTuple
@@ -38,7 +38,7 @@ def probe(address, card, pool, own_name):
 
 
 class State(NamedTuple):
-    """What all probes of one address have shown."""
+    """Accumulated probe results for one address."""
 
     reach: Reach = Reach.UNPROBED
     silent_since: float | None = None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A member that is an MX for its friends (SPEC 8). mx.py takes their mail, and this brings it home."""
+"""The relay role (SPEC 8). mx.py accepts friends' mail, and this module delivers the queue."""
 
 import bisect
 import collections
@@ -28,11 +28,11 @@ log = logging.getLogger("relay")
 
 
 class Friend:
-    """What we keep for one whom we serve, or have served. A thread of its own talks to its home."""
+    """State for a friend that we serve or used to serve. Each has its own delivery thread."""
 
     def __init__(self, key):
         self.key, self.next_hop, self.domains = key, None, frozenset()
-        self.recipients = {}  # domain: its local parts, and when the list ends
+        self.recipients = {}  # domain -> (local parts, expiry time)
         self.failing_since, self.deferral = None, ("", 0, 0)  # as in QUEUE: reason, deferral, reply code
         self.reports, self.next_report, self.next_lookup = (), 0, 0
         self.alarm = threading.Event()
@@ -42,7 +42,7 @@ class Friend:
         self.alarm.set()
 
     def lists(self, recipient):
-        """Returns whether mail for a recipient is accepted while the home is away (SPEC 8.10)."""
+        """Returns whether mail for a recipient is accepted while the home is down (SPEC 8.10)."""
         local_part, domain = smtp.split_address(recipient)
         listed, until = self.recipients.get(domain, (frozenset(), 0))
         entries = {"*", local_part, smtp.mailbox_of(local_part)}
@@ -130,7 +130,7 @@ class Relay(Role):
             friend.recipients[message.domain] = valid, until
 
     def _report(self, friend, card):
-        """Sends ACCEPT_STATUS and QUEUE at a change, and every ten minutes."""
+        """Sends ACCEPT_STATUS and QUEUE on every change and every ten minutes."""
         now, by_domain = time.monotonic(), collections.defaultdict(list)
         quota = Status.OVER_QUOTA if self.is_over_quota(card.key) else None
         statuses = {domain: self._routes.status(domain, card.key, now) or quota for domain in card.domains}
@@ -159,7 +159,7 @@ class Relay(Role):
     # --- for port 25 ---
 
     def friend_for(self, domain):
-        """Returns the Friend whose new mail at this domain we accept, or None."""
+        """Returns the Friend that owns this domain if we accept new mail for it, otherwise None."""
         with self._agent.lock:
             return self._friends.get(self._routes.accepting_owner(domain, time.monotonic()))
 

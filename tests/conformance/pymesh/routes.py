@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose mail a relay accepts, and for how long (SPEC 8.2, 8.3, 8.5, 8.6). Pure: `now` is an argument."""
+"""Which domains a relay accepts, and for how long (SPEC 8.2, 8.3, 8.5, 8.6). The caller supplies the time."""
 
 import base64
 import dataclasses
@@ -21,7 +21,7 @@ class Status(enum.IntEnum):
 
 
 def named_member(records, pools, known_keys):
-    """Returns the KEY16 of the member whom a set of (preference, host) names, or None."""
+    """Returns the KEY16 of the member that these (preference, host) MX records point to, or None."""
     labels = ((preference, names.member_label(host, pools, known_keys)) for preference, host in records)
     named = [(preference, base64.b32decode(label.upper())) for preference, label in labels if label]
     known = set(map(names.key16, known_keys))
@@ -47,7 +47,7 @@ class Routes:
         self._named[domain] = named
 
     def update(self, served_cards, queued_domains, now):
-        """Follows the cards of the members that we serve, and the latest MX records."""
+        """Updates the routes from the served members' cards and the latest MX records."""
         for domain, route in list(self._routes.items()):
             if self._named[domain] not in (None, names.key16(route.owner)):
                 del self._routes[domain]
@@ -73,7 +73,7 @@ class Routes:
         return route.owner if route and now >= self._held_until.get(domain, now) else None
 
     def accepting_owner(self, domain, now):
-        """The same for new mail."""
+        """Like owner(), but for new mail."""
         owner = self.owner(domain, now)
         return owner if owner and now < self._routes[domain].lease_until else None
 

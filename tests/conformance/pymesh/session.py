@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One connection between two members: its handshake, and messages in frames (SPEC 5).
+"""One blocking connection between two members: handshake and framing (SPEC 5).
 
-Calls block. Who may have a session, and what is said in it, is for peers.py to decide.
+Authorization and message handling are in peers.py.
 """
 
 import os
@@ -24,7 +24,7 @@ class Closed(ConnectionError):
 
 
 class Credentials(NamedTuple):
-    """What one side brings to a handshake. `static` is new at each start of the program (SPEC 5.2)."""
+    """One side's handshake inputs. `static` is regenerated on every start (SPEC 5.2)."""
 
     identity: names.Identity
     static: bytes
@@ -45,9 +45,9 @@ def check_proof(payload, static):
 
 
 class Session:
-    """After shake_hands(), the other side is known as `key`, `static` and `hello`.
+    """shake_hands() sets `key`, `static` and `hello` to the peer's values.
 
-    Methods raise OSError if the connection fails, and wire.Malformed at a protocol error.
+    Methods raise OSError if the connection fails and wire.Malformed on a protocol error.
     """
 
     def __init__(self, connection, is_initiator):

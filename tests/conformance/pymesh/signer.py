@@ -24,7 +24,7 @@ def _generate():
 
 
 def _nsec3_chain(pool, records):
-    """Yields an NSEC3 record for each name, also for those that only have names below them (RFC 5155)."""
+    """Yields an NSEC3 record for each name, including empty non-terminals (RFC 5155)."""
     types = collections.defaultdict(set)
     for name, kind, _ in records:
         types[name] |= {kind, "RRSIG"}

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Both ends of an SMTP session (RFC 5321), as far as members need them.
+"""A minimal SMTP client and server (RFC 5321).
 
-The libraries' servers answer 5xx to what they don't understand, and their clients speak before a pin can be
-checked. Between members a mistake may cost a retry, but never a bounce.
+Library servers reply 5xx to anything they don't understand, and library clients send commands before a pin
+can be checked. Between members, an error may cause a retry but never a bounce.
 """
 
 import contextlib
@@ -57,7 +57,7 @@ class Reply(NamedTuple):
 
 
 class Client:
-    """Methods raise OSError if the connection fails, or the server speaks no SMTP."""
+    """Methods raise OSError if the connection fails or the server does not speak SMTP."""
 
     def __init__(self, address, port, source=None):
         self._use(socket.create_connection((address, port), COMMAND_SECONDS, source and (source, 0)))
@@ -122,7 +122,7 @@ class Transaction:
 
 
 class Server:
-    """One session. A subclass decides, and can add a command as a method do_VERB. All return a reply."""
+    """One session. Subclasses supply the policy and can add do_VERB methods that return a reply."""
 
     EXTENSIONS = ("PIPELINING", f"SIZE {MESSAGE_BYTES_MAX}", "8BITMIME", "SMTPUTF8", "ENHANCEDSTATUSCODES")
 
@@ -140,7 +140,7 @@ class Server:
         raise NotImplementedError
 
     def take(self, content):
-        """Takes responsibility for the message of `transaction`. Its `content` is None if it is too large."""
+        """Handles the current transaction's message. `content` is None if the message is too large."""
         raise NotImplementedError
 
     def use(self, channel):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""TLS between members. No name, date or authority counts: only the pin of the key does (SPEC 9.1)."""
+"""TLS between members. Only the key pin is checked, not names, dates or issuers (SPEC 9.1)."""
 
 import datetime
 import hashlib
@@ -34,7 +34,7 @@ def _generate():
 
 
 def keep_secret(path, generate):
-    """Returns the content of a file that only we can read. At the first call, `generate` makes it."""
+    """Returns the contents of a private file, creating it with `generate` if it is missing."""
     if not os.path.exists(path):
         with open(path, "xb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
             file.write(generate())
@@ -61,14 +61,14 @@ def connect(connection, own_key=None, server_name=None):
 
 
 class Accepted(io.RawIOBase):
-    """The server's end of a TLS connection, as a file. `pin` is the client's, or None.
+    """The server side of a TLS connection, as a file object. `pin` is the client's pin, or None.
 
-    This needs pyOpenSSL, since Python's own module takes no client certificate that it can't verify.
+    Uses pyOpenSSL because the ssl module rejects client certificates that it cannot verify.
     """
 
     def __init__(self, connection, own_key, asks_for_certificate):
         timeout = struct.pack("ll", int(connection.gettimeout()), 0)
-        connection.settimeout(None)  # pyOpenSSL leaves waiting to the kernel
+        connection.settimeout(None)  # pyOpenSSL needs kernel timeouts instead
         for option in (socket.SO_RCVTIMEO, socket.SO_SNDTIMEO):
             connection.setsockopt(socket.SOL_SOCKET, option, timeout)
         context = SSL.Context(SSL.TLS_SERVER_METHOD)

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types of values on the wire, and records of them.
+"""Wire types and records.
 
-A record is a NamedTuple whose annotations are the types of this module, so that it reads like its table in
-SPEC.md. A type has two methods:
+A record is a NamedTuple annotated with this module's types, so that it reads like its table in SPEC.md. Each
+type has two methods:
 
-    read(reader)   returns a Python value; checks everything, and raises Malformed
-    write(value)   returns what pack() takes; checks nothing, so that tests can send what is forbidden
+    read(reader)   returns a validated Python value, or raises Malformed
+    write(value)   returns input for pack(), without validation so that tests can send invalid data
 
-The values that we know must have their shortest encoding (SPEC 4.2). To check that, they are packed again
-and compared. Values of later versions are skipped without being unpacked (SPEC 13.1).
+Known values must use the shortest encoding (SPEC 4.2), which is checked by repacking them. Values added by
+future versions are skipped without being unpacked (SPEC 13.1).
 """
 
 import contextlib
@@ -36,7 +36,7 @@ def pack(value):
 
 
 class Reader:
-    """A cursor in foreign bytes. It allocates no more than they are long."""
+    """A cursor over untrusted bytes. Allocations are bounded by the input length."""
 
     def __init__(self, data):
         self._data = data
@@ -73,7 +73,7 @@ class Reader:
         return self._canonical(self._unpacker.read_map_header, msgpack.Packer().pack_map_header)
 
     def skip(self, count):
-        """Passes over values of any encoding. The library alone would give up on those that nest deeply."""
+        """Skips values in any encoding. The library's skip() fails on deeply nested values."""
         with self._parsing():
             while count:
                 start = self._unpacker.tell()
@@ -122,7 +122,7 @@ class Flag(Type):
 
 
 class Bytes(Type):
-    """Of one of these sizes, or without any, of every size up to `bytes_max`."""
+    """A byte string with one of the given `sizes` or, if none are given, any size up to `bytes_max`."""
 
     def __init__(self, *sizes, bytes_max=2**32):
         self._sizes, self._bytes_max = sizes, bytes_max

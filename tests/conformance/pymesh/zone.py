@@ -21,7 +21,7 @@ class Record(NamedTuple):
 
 
 def decide(relays):
-    """Returns {relay: status} for {relay: (its Reach, it is left out, it is dynamic)} (SPEC 10.4)."""
+    """Maps {relay: (reach, is_left_out, is_dynamic)} to {relay: status} (SPEC 10.4)."""
     wanted = [reach for reach, is_left_out, _ in relays.values() if not is_left_out]
     reached = wanted.count(Reach.REACHED)
 
@@ -54,21 +54,21 @@ def _spf(name, exits):
 
 @dataclasses.dataclass
 class Zone:
-    """All that a zone follows from. The cards have no address that is not public."""
+    """The inputs that determine a zone. The cards must contain only public addresses."""
 
     pool: str
     own: object  # the publisher's Card
-    members: list  # the Card of each, also `own`, by descending share
-    in_grace_period: set  # their keys
+    members: list  # all Cards, including `own`, by descending share
+    in_grace_period: set  # member keys
     reach: dict  # (key, address): Reach
-    delegation: dict  # the parent zone's name servers: their glue
+    delegation: dict  # name server -> glue, from the parent zone
 
     def __post_init__(self):
         by_descending_key = sorted(self.members, key=lambda card: card.key, reverse=True)
-        self._by_key16 = {names.key16(card.key): card for card in by_descending_key}  # the lower key stays
+        self._by_key16 = {names.key16(card.key): card for card in by_descending_key}  # the lower key wins
 
     def records(self):
-        """Returns the set of all but the SOA, and those of DNSSEC."""
+        """Returns all records except the SOA and DNSSEC records."""
         records = [*self._apex(), *self._hosts()]
         for card in self._by_key16.values():
             records += [*self._inbound(card), *self._outbound(card)]
