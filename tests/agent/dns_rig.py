@@ -70,7 +70,7 @@ def failing(*types):
 
 
 @contextlib.contextmanager
-def mail_server(address, verdict, heard):
+def mail_server(address, verdict, commands):
     """Answers RCPT with `verdict`, and offers STARTTLS but fails it. Appends each command to `commands`."""
     replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
 
@@ -83,9 +83,9 @@ def mail_server(address, verdict, heard):
             with contextlib.suppress(OSError), connection, connection.makefile() as lines:
                 connection.sendall(b"220 mail\r\n")
                 for line in lines:
-                    heard.append(line.strip())
-                    if heard[-2:-1] == ["DATA"]:
-                        heard.extend(iter(lambda: lines.readline().strip(), "."))
+                    commands.append(line.strip())
+                    if commands[-2:-1] == ["DATA"]:
+                        commands.extend(iter(lambda: lines.readline().strip(), "."))
                     connection.sendall(f"{replies.get(line[:4], '250 Ok')}\r\n".encode())
 
     with scripted_dns.listen(address, 25) as listener:

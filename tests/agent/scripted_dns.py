@@ -23,9 +23,9 @@ from dns.rdatatype import AXFR, CNAME, DS, NS, SOA, A, AAAA, to_text
 
 from tests.support import sandbox
 
-NETWORK, OWN, OWN6 = "198.51.100.0/24", "203.0.113.1", "2001:db8::1"
+NETWORK, LOCAL, LOCAL6 = "198.51.100.0/24", "203.0.113.1", "2001:db8::1"
 RESOLVER, REGISTRY, ONE, TWO, THREE, ROOT = (f"198.51.100.{number}" for number in range(1, 7))
-NOBODY, PUBLIC = "203.0.113.2", "203.0.113.3"  # local, so connections are refused immediately
+CLOSED, PUBLIC = "203.0.113.2", "203.0.113.3"  # local, so connections are refused immediately
 UNROUTED = "203.0.113.9"
 HINTS = f"; the root\n. 3600 NS A.ROOT.TEST.\nA.ROOT.TEST. 3600 A {ROOT}\n"
 DAY_S, TTL_S = 86400, 300
@@ -134,15 +134,15 @@ class Internet:
     """
 
     def __init__(self):
-        sandbox.add_addresses(OWN, OWN6, NOBODY, PUBLIC)
-        sandbox.run("ip", "route", "add", "local", NETWORK, "dev", "lo", "src", OWN, "table", "7")
+        sandbox.add_addresses(LOCAL, LOCAL6, CLOSED, PUBLIC)
+        sandbox.run("ip", "route", "add", "local", NETWORK, "dev", "lo", "src", LOCAL, "table", "7")
         sandbox.run("ip", "rule", "add", "lookup", "7")
         sandbox.tmpfs("/usr/share/dns")
         self._root_key, self._registry_key = Key(), Key()
         sandbox.write("/usr/share/dns/root.key", f". DS {self._root_key.ds('.')}\n")
         sandbox.write("/usr/share/dns/root.hints", HINTS)
         self.reset()
-        for address in (RESOLVER, ROOT, REGISTRY, ONE, TWO, THREE, OWN6, "127.0.0.1"):
+        for address in (RESOLVER, ROOT, REGISTRY, ONE, TWO, THREE, LOCAL6, "127.0.0.1"):
             self.serve(address)
 
     def serve(self, address, interface=0):

@@ -17,7 +17,19 @@ from tests.agent.dns_rig import (
     records_of,
     without_authority,
 )
-from tests.agent.scripted_dns import NOBODY, ONE, OWN, OWN6, PUBLIC, REGISTRY, THREE, TWO, UNROUTED, Key, Zone
+from tests.agent.scripted_dns import (
+    CLOSED,
+    ONE,
+    LOCAL,
+    LOCAL6,
+    PUBLIC,
+    REGISTRY,
+    THREE,
+    TWO,
+    UNROUTED,
+    Key,
+    Zone,
+)
 
 pytestmark = [pytest.mark.namespaces(seconds=4), pytest.mark.usefixtures("net")]
 
@@ -60,9 +72,9 @@ def test_audit_queries_all_parent_and_zone_name_servers(net, audit):
 
 
 def test_audit_distinguishes_dead_servers_from_local_routing_failure(net, audit):
-    host(net, {NOBODY: MX})
+    host(net, {CLOSED: MX})
     assert audit()["resolver_answers"]
-    host(net, {NOBODY: ""})
+    host(net, {CLOSED: ""})
     assert not audit()["resolver_answers"]
     net.tamper[REGISTRY] = failing("DS")
     assert [audit()[field] for field in ("security", "reason")] == ["unknown", "example: SERVFAIL"]
@@ -99,9 +111,9 @@ def test_static_mx_is_resolved_authoritatively_and_not_probed(net, job):
         return [(each["status"], each["addresses"], each["reason"]) for each in found]
 
     label = MEMBER_NAME.partition(".")[0]
-    host(net, {ONE: f"@ MX 1 {label}\n@ MX 2 {'b' * 16}\n{label} A {TWO}\n{label} AAAA {OWN6}"})
+    host(net, {ONE: f"@ MX 1 {label}\n@ MX 2 {'b' * 16}\n{label} A {TWO}\n{label} AAAA {LOCAL6}"})
     net.cache = [Zone(DOMAIN, f"{label} A {THREE}")]
-    assert hosts() == [("static", [TWO, OWN6], ""), ("unreachable", [], failure("no-address"))]
+    assert hosts() == [("static", [TWO, LOCAL6], ""), ("unreachable", [], failure("no-address"))]
     for kind in ("A", "AAAA"):
         net.tamper[ONE] = failing(kind)
         assert hosts()[0] == ("static_unresolved", [], "SERVFAIL")
@@ -120,9 +132,9 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
     def hosts():
         return [(each["preference"], each["status"], each["reason"]) for each in audit()["hosts"]]
 
-    heard = []
+    commands = []
     addresses = f"a A {UNROUTED}\na A {ONE}\nb A {TWO}\nc A {ONE}\nc A {THREE}\n"
-    addresses += f"d A {UNROUTED}\ne A 10.0.0.1\nf A {OWN}"
+    addresses += f"d A {UNROUTED}\ne A 10.0.0.1\nf A {LOCAL}"
     host(
         net,
         {
@@ -131,7 +143,7 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
         },
     )
     with (
-        mail_server(ONE, "250 Yes", heard),
+        mail_server(ONE, "250 Yes", commands),
         mail_server(TWO, "450 Later", []),
         mail_server(THREE, "550 5.1.1 No", []),
     ):
@@ -140,7 +152,7 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
             (2, "defers", "450 Later"),
             (3, "refuses", "550 5.1.1 No"),
         ]
-    assert heard[1:4] == ["STARTTLS", "MAIL FROM:<>", f"RCPT TO:<postmaster@{DOMAIN}>"]
+    assert commands[1:4] == ["STARTTLS", "MAIL FROM:<>", f"RCPT TO:<postmaster@{DOMAIN}>"]
     host(net, {ONE: f"{addresses}\n@ MX 1 d\n@ MX 2 e\n@ MX 3 f\n@ MX 4 none\n@ MX 5 ."})
     assert hosts() == [
         (1, "unreachable", failure("no-route")),
@@ -152,7 +164,9 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
 
 
 def test_mx_host_may_have_an_underscore(net, audit):
-    records = f"@ MX 1 _dc-mx.1\n_dc-mx.1 A {OWN}\n@ MX 2 _dc-mx.2\n_dc-mx.2 A {OWN}\n_dc-mx.2 A {UNROUTED}"
+    records = (
+        f"@ MX 1 _dc-mx.1\n_dc-mx.1 A {LOCAL}\n@ MX 2 _dc-mx.2\n_dc-mx.2 A {LOCAL}\n_dc-mx.2 A {UNROUTED}"
+    )
     host(net, {ONE: records})
     hosts = [(each["status"], each["has_other_ipv4"]) for each in audit()["hosts"]]
     assert hosts == [("ours", False), ("ours", True)]
@@ -161,9 +175,9 @@ def test_mx_host_may_have_an_underscore(net, audit):
 @pytest.mark.parametrize(
     "records, is_ours",
     [
-        (f"@ A {OWN}", True),
-        (f"@ A {OWN}\n{MX}", False),
-        (f"@ A {OWN}\n@ A {TWO}", False),
+        (f"@ A {LOCAL}", True),
+        (f"@ A {LOCAL}\n{MX}", False),
+        (f"@ A {LOCAL}\n@ A {TWO}", False),
         ("@ A 127.0.0.1", False),
         ("", False),
     ],
@@ -188,10 +202,10 @@ def test_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
         return job("absence-notice", kind="away", name="eva", address=f"eva@{domain}", duration_s=3700)
 
     first, second, third = [], [], []
-    host(net, {ONE: f"@ MX 30 c\n@ MX 10 a\n@ MX 20 b\na A {ONE}\nb A {NOBODY}\nb AAAA {OWN6}\nc A {TWO}"})
+    host(net, {ONE: f"@ MX 30 c\n@ MX 10 a\n@ MX 20 b\na A {ONE}\nb A {CLOSED}\nb AAAA {LOCAL6}\nc A {TWO}"})
     with (
         mail_server(ONE, "450 Later", first),
-        mail_server(OWN6, "250 Ok", second),
+        mail_server(LOCAL6, "250 Ok", second),
         mail_server(TWO, "250 Ok", third),
         mail_server("127.0.0.1", "250 Ok", []),
     ):
@@ -209,12 +223,12 @@ def test_notice_goes_to_the_first_mx_host_that_accepts_it(net, job):
 
 @pytest.mark.parametrize("server", [TWO, f"c.{DOMAIN}"])
 def test_quarantine_notice_goes_to_remote_mail_server(net, job, server):
-    heard = []
+    commands = []
     configure(f"home {server} 25")
     host(net, {ONE: f"c A {TWO}"})
-    with mail_server(TWO, "250 Ok", heard):
+    with mail_server(TWO, "250 Ok", commands):
         assert job("quarantine-notice", domains=[DOMAIN]) == {}
-    assert f"RCPT TO:<postmaster@{DOMAIN}>" in heard
+    assert f"RCPT TO:<postmaster@{DOMAIN}>" in commands
 
 
 def test_only_test_alert_fails_for_mistyped_domain(net, job):

@@ -26,10 +26,10 @@ from tests.agent.dns_rig import (
 )
 from tests.agent.scripted_dns import (
     HINTS,
-    NOBODY,
+    CLOSED,
     ONE,
-    OWN,
-    OWN6,
+    LOCAL,
+    LOCAL6,
     PUBLIC,
     REGISTRY,
     RESOLVER,
@@ -83,9 +83,9 @@ def test_servers_that_disagree_need_a_third(net, look_up, other):
 def test_single_answer_suffices_only_for_single_server_zone(net, look_up):
     host(net, {ONE: MX})
     assert look_up() == MX_RECORDS
-    host(net, {ONE: MX, NOBODY: None})
+    host(net, {ONE: MX, CLOSED: None})
     assert look_up() == ("no-quorum", failure("connection-refused", f"ns2.{DOMAIN}"))
-    host(net, {ONE: MX, TWO: MX, NOBODY: None}, parent=f"{DOMAIN}. NS a.{DOMAIN}.")
+    host(net, {ONE: MX, TWO: MX, CLOSED: None}, parent=f"{DOMAIN}. NS a.{DOMAIN}.")
     assert look_up() == MX_RECORDS
 
 
@@ -150,11 +150,11 @@ def test_skips_name_server_with_private_address(net, look_up):
 
 
 def test_resolves_glueless_name_server_authoritatively(net, look_up):
-    net.register(f"luz NS ns.hoster\nluz NS bad_name.hoster\n{name_servers('hoster.example', NOBODY, ONE)}")
+    net.register(f"luz NS ns.hoster\nluz NS bad_name.hoster\n{name_servers('hoster.example', CLOSED, ONE)}")
     net.zones = {
         **net.zones,
-        ONE: [Zone("hoster.example", f"ns CNAME real\nreal A {NOBODY}\nreal AAAA {OWN6}")],
-        OWN6: [Zone(DOMAIN, MX)],
+        ONE: [Zone("hoster.example", f"ns CNAME real\nreal A {CLOSED}\nreal AAAA {LOCAL6}")],
+        LOCAL6: [Zone(DOMAIN, MX)],
     }
     net.cache = [Zone("hoster.example", f"ns A {THREE}")]
     assert look_up() == MX_RECORDS
@@ -222,14 +222,14 @@ def test_looks_up_mta_sts_for_local_domains_only(net, job, text, sts):
 @pytest.mark.parametrize(
     "addresses, more, domains, is_only_here",
     [
-        ([PUBLIC, OWN6], "", DOMAIN, True),
+        ([PUBLIC, LOCAL6], "", DOMAIN, True),
         ([PUBLIC, ONE], "", DOMAIN, False),
-        ([PUBLIC, OWN6], "luz NS ns3.luz", DOMAIN, False),
-        ([PUBLIC, OWN6], "", "", False),
+        ([PUBLIC, LOCAL6], "luz NS ns3.luz", DOMAIN, False),
+        ([PUBLIC, LOCAL6], "", "", False),
     ],
 )
 def test_queries_local_name_server_on_loopback(net, job, addresses, more, domains, is_only_here):
-    configure(f"public_address {PUBLIC} {OWN6}", domains)
+    configure(f"public_address {PUBLIC} {LOCAL6}", domains)
     host(net, dict.fromkeys(addresses, MX), parent=more)
     net.zones["127.0.0.1"] = net.zones[PUBLIC]
     [answer] = job("mx-lookup", domains=[DOMAIN])["answers"]
@@ -241,8 +241,8 @@ def test_queries_local_name_server_on_internal_address_behind_nat(net, job, look
     outer = "198.51.100.99"
     configure(f"public_address {outer}")
     host(net, {outer: MX})
-    net.zones[OWN], net.zones["127.0.0.1"] = net.zones[outer], [Zone(DOMAIN, "@ MX 1 inside")]
-    net.serve(OWN)
+    net.zones[LOCAL], net.zones["127.0.0.1"] = net.zones[outer], [Zone(DOMAIN, "@ MX 1 inside")]
+    net.serve(LOCAL)
     assert look_up() == MX_RECORDS
 
 
@@ -253,8 +253,8 @@ def test_only_non_relay_falls_back_to_resolver_without_route(net, look_up):
     configure(f"relay yes\npublic_address {PUBLIC}")
     assert look_up() == ("no-answer", failure("no-route", f"ns1.{DOMAIN}"))
     configure()
-    net.register(f"{name_servers(DOMAIN, UNROUTED)}ns1.luz AAAA {OWN6}")
-    net.zones[OWN6] = [Zone(DOMAIN, "@ MX 6 six")]
+    net.register(f"{name_servers(DOMAIN, UNROUTED)}ns1.luz AAAA {LOCAL6}")
+    net.zones[LOCAL6] = [Zone(DOMAIN, "@ MX 6 six")]
     assert look_up() == [(6, f"six.{DOMAIN}")]
 
 
@@ -286,14 +286,14 @@ def test_looks_up_tld_at_root_servers(net, look_up):
 def test_fails_over_to_second_root_server(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.tamper[RESOLVER] = _as_resolved
-    set_hints(f"{HINTS}. 1 NS b.root.test.\nb.root.test. 1 A {NOBODY}\n")
+    set_hints(f"{HINTS}. 1 NS b.root.test.\nb.root.test. 1 A {CLOSED}\n")
     assert [look_up() for _ in range(6)] == [MX_RECORDS] * 6  # the first server is chosen at random
 
 
 def test_falls_back_to_resolver_after_two_root_failures(net, look_up, set_hints):
     host(net, {ONE: MX})
     net.tamper[ROOT] = failing("NS")
-    set_hints("".join(f". 1 NS {n}.test.\n{n}.test. 1 A {ROOT}\n{n}.test. 1 AAAA {OWN6}\n" for n in "abc"))
+    set_hints("".join(f". 1 NS {n}.test.\n{n}.test. 1 A {ROOT}\n{n}.test. 1 AAAA {LOCAL6}\n" for n in "abc"))
     assert look_up() == MX_RECORDS
     assert [server for server, _, question in net.queries if question == "example. NS"] == [
         ROOT,
@@ -311,8 +311,8 @@ def test_falls_back_to_resolver_without_root_hints(net, look_up, set_hints, hint
 
 def test_queries_root_over_ipv6_without_ipv4(net, look_up, set_hints):
     host(net, {ONE: MX})
-    net.zones[OWN6], net.tamper[RESOLVER] = net.zones[ROOT], _as_resolved
-    set_hints(f". 1 NS a.test.\na.test. 1 A {UNROUTED}\na.test. 1 AAAA {OWN6}\n")
+    net.zones[LOCAL6], net.tamper[RESOLVER] = net.zones[ROOT], _as_resolved
+    set_hints(f". 1 NS a.test.\na.test. 1 A {UNROUTED}\na.test. 1 AAAA {LOCAL6}\n")
     assert look_up() == MX_RECORDS
 
 
@@ -349,7 +349,7 @@ def test_resolv_conf_may_have_any_option_and_a_link_local_resolver(net, job):
 
 def test_resolv_conf_may_have_comments_and_lines_without_an_address(net, job):
     configure(resolvers=None)
-    skipped = f"#nameserver {NOBODY}\nnameservers {NOBODY}\nnameserver\nnameserver localhost\n\n" * 3
+    skipped = f"#nameserver {CLOSED}\nnameservers {CLOSED}\nnameserver\nnameserver localhost\n\n" * 3
     sandbox.write("/etc/resolv.conf", f"{skipped}nameserver\t {RESOLVER} # and no line feed")
     job("txt-lookup", domain=DOMAIN)
     assert net.queries[-1] == (RESOLVER, "udp", f"{DOMAIN}. TXT")
@@ -376,7 +376,7 @@ def test_bypasses_resolver_answers_from_hosts_file(net, job):
 
 @pytest.mark.parametrize(
     "resolver, reply, is_local",
-    [(RESOLVER, "250 Ok", True), (NOBODY, "250 Ok", False), (NOBODY, "450 No", True)],
+    [(RESOLVER, "250 Ok", True), (CLOSED, "250 Ok", False), (CLOSED, "450 No", True)],
 )
 def test_without_a_resolver_an_alert_goes_to_the_mx_first(net, job, resolver, reply, is_local):
     """The local MTA would accept the alert but be unable to deliver it."""
@@ -398,16 +398,16 @@ def test_without_a_resolver_an_alert_goes_to_the_mx_first(net, job, resolver, re
     ],
 )
 def test_without_a_resolver_the_job_fails_and_blames_no_domain(job, name, request_):
-    configure(resolvers=NOBODY)
+    configure(resolvers=CLOSED)
     assert job(name, **request_) == failure("no-configured-resolver")
 
 
 def test_uses_first_responding_system_resolver(net, job, look_up):
     configure(resolvers=None)
     host(net, {ONE: MX})
-    sandbox.write("/etc/resolv.conf", f"nameserver {NOBODY}\nnameserver {RESOLVER}\n")
+    sandbox.write("/etc/resolv.conf", f"nameserver {CLOSED}\nnameserver {RESOLVER}\n")
     assert look_up() == MX_RECORDS
-    sandbox.write("/etc/resolv.conf", f"nameserver {NOBODY}\n" * 3 + f"nameserver {RESOLVER}\n")
+    sandbox.write("/etc/resolv.conf", f"nameserver {CLOSED}\n" * 3 + f"nameserver {RESOLVER}\n")
     assert job("mx-lookup", domains=[DOMAIN]) == failure("no-system-resolver")
     sandbox.write("/etc/resolv.conf", "")
     job("txt-lookup", domain=DOMAIN)
@@ -436,7 +436,7 @@ def test_lost_datagram_is_sent_again(net, job):
 def test_mx_here_returns_only_records_pointing_here(net, job):
     configure(f"public_address {UNROUTED}")
     records = f"@ MX 1 far\n@ MX 2 near\n@ MX 3 {MEMBER_NAME}.\n@ MX 4 lan\n@ MX 5 six\n@ MX 6 near"
-    host(net, {ONE: f"{records}\nfar A {TWO}\nnear A {UNROUTED}\nlan A 127.0.0.1\nsix AAAA {OWN6}"})
+    host(net, {ONE: f"{records}\nfar A {TWO}\nnear A {UNROUTED}\nlan A 127.0.0.1\nsix AAAA {LOCAL6}"})
     answers = job("mx-here", domains=[DOMAIN, f"near.{DOMAIN}", f"none.{DOMAIN}"])["answers"]
     assert {answer["status"] for answer in answers} == {"ok"}
     assert list(map(records_of, answers)) == [
@@ -449,13 +449,15 @@ def test_mx_here_returns_only_records_pointing_here(net, job):
 
 
 def test_host_lookup_returns_lowest_public_addresses(net, job):
-    host(net, {ONE: f"a A {THREE}\na A 10.0.0.1\na A {TWO}\na AAAA {OWN6}\nlan A 10.0.0.1\nb AAAA {OWN6}"})
-    assert job("host-lookup", domains=[f"b.{DOMAIN}"]) == {"address4": None, "address6": OWN6}
+    host(
+        net, {ONE: f"a A {THREE}\na A 10.0.0.1\na A {TWO}\na AAAA {LOCAL6}\nlan A 10.0.0.1\nb AAAA {LOCAL6}"}
+    )
+    assert job("host-lookup", domains=[f"b.{DOMAIN}"]) == {"address4": None, "address6": LOCAL6}
     assert job("host-lookup", domains=[f"lan.{DOMAIN}"]) == failure("private-address")
     assert job("host-lookup", domains=[f"none.{DOMAIN}"]) == failure("no-address")
     assert job("host-lookup", domains=[]) == "expected one host name\n"
     net.cache = [Zone(DOMAIN, f"a A {ONE}")]
-    assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": TWO, "address6": OWN6}
+    assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": TWO, "address6": LOCAL6}
     net.tamper[ONE] = failing("AAAA")
     assert job("host-lookup", domains=[f"a.{DOMAIN}"]) == {"address4": TWO, "address6": None}
     net.tamper[ONE] = without_authority

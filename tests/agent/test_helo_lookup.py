@@ -7,7 +7,7 @@ import shlex
 import pytest
 
 from tests.agent.dns_rig import DOMAIN, POOL, configure, failing, failure, name_servers
-from tests.agent.scripted_dns import ONE, OWN, OWN6, REGISTRY, RESOLVER, THREE, TWO, Zone
+from tests.agent.scripted_dns import ONE, LOCAL, LOCAL6, REGISTRY, RESOLVER, THREE, TWO, Zone
 from tests.support import sandbox
 
 pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
@@ -115,6 +115,6 @@ def test_setting_overrides_lookup_and_address_literal_is_fallback(job):
     configure(f"helo_name {MAIL}")
     assert job("helo-name") == {"helo_name": MAIL}
     sandbox.write(STORED, "not a name\n")
-    for line, literal in (f"public_address {OWN6}", f"[IPv6:{OWN6}]"), ("", f"[{OWN}]"):
+    for line, literal in (f"public_address {LOCAL6}", f"[IPv6:{LOCAL6}]"), ("", f"[{LOCAL}]"):
         configure(line)
         assert job("helo-name") == {"helo_name": literal}

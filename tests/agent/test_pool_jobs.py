@@ -23,7 +23,7 @@ from tests.agent.dns_rig import (
     name_servers,
     without_authority,
 )
-from tests.agent.scripted_dns import NOBODY, ONE, OWN6, PUBLIC, REGISTRY, THREE, TTL_S, TWO, Key, Zone
+from tests.agent.scripted_dns import CLOSED, ONE, LOCAL6, PUBLIC, REGISTRY, THREE, TTL_S, TWO, Key, Zone
 from tests.support import sandbox
 
 pytestmark = [pytest.mark.namespaces(seconds=5), pytest.mark.usefixtures("net")]
@@ -39,23 +39,23 @@ def delegation(job):
 
 def test_queries_each_pool_server_for_serial_and_member_name(net, delegation):
     """SPEC 10.1"""
-    key, more = Key(), f"ns1.mx AAAA {OWN6}\nmx NS ns7.mx\nforged A {NOBODY}"
-    servers = name_servers(POOL, ONE, TWO, THREE, NOBODY, OWN6, REGISTRY)
+    key, more = Key(), f"ns1.mx AAAA {LOCAL6}\nmx NS ns7.mx\nforged A {CLOSED}"
+    servers = name_servers(POOL, ONE, TWO, THREE, CLOSED, LOCAL6, REGISTRY)
     net.register(name_servers("club.example", REGISTRY))
     net.zones[REGISTRY].append(Zone("club.example", servers + more))
-    net.zones[ONE] = [Zone(POOL, f"{MEMBER_NAME}. A {TWO}\n{MEMBER_NAME}. AAAA {OWN6}", serial=7, key=key)]
-    net.zones[TWO] = [Zone(POOL, f"{MEMBER_NAME}. AAAA {OWN6}", serial=8)]
-    net.zones[THREE] = net.zones[OWN6] = [Zone(POOL, f"{MEMBER_NAME}. CNAME forged.club.example.")]
+    net.zones[ONE] = [Zone(POOL, f"{MEMBER_NAME}. A {TWO}\n{MEMBER_NAME}. AAAA {LOCAL6}", serial=7, key=key)]
+    net.zones[TWO] = [Zone(POOL, f"{MEMBER_NAME}. AAAA {LOCAL6}", serial=8)]
+    net.zones[THREE] = net.zones[LOCAL6] = [Zone(POOL, f"{MEMBER_NAME}. CNAME forged.club.example.")]
     pool = delegation(own_name=MEMBER_NAME)
     assert (pool["pool"], pool["status"], pool["reason"]) == (POOL, "delegated", "")
     assert [server["name"] for server in pool["servers"]] == [f"ns{n}.{POOL}" for n in range(1, 8)]
     fields = ("address", "is_authoritative", "reason", "serial", "key_tag", "lacks_own_name", "own_addresses")
     assert [tuple(map(server.get, fields)) for server in pool["servers"]] == [
-        (ONE, True, "", 7, dns.dnssec.key_id(key.dnskey), False, [TWO, OWN6]),
-        (TWO, True, "", 8, 0, True, [OWN6]),
-        (THREE, True, "", 1, 0, False, [NOBODY]),
-        (NOBODY, False, failure("connection-refused"), 0, 0, False, []),
-        (OWN6, True, "", 1, 0, False, [NOBODY]),
+        (ONE, True, "", 7, dns.dnssec.key_id(key.dnskey), False, [TWO, LOCAL6]),
+        (TWO, True, "", 8, 0, True, [LOCAL6]),
+        (THREE, True, "", 1, 0, False, [CLOSED]),
+        (CLOSED, False, failure("connection-refused"), 0, 0, False, []),
+        (LOCAL6, True, "", 1, 0, False, [CLOSED]),
         (REGISTRY, False, failure("not-authoritative"), 0, 0, False, []),
         (None, False, failure("no-ipv4-address"), 0, 0, False, []),
     ]
@@ -125,9 +125,9 @@ def test_tlsa_check_lists_servers_missing_pin(net, job):
     tlsa = "".join(
         f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
     )
-    host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", NOBODY: None, OWN6: f"a A {ONE}"})
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32) == {"lacking": [TWO, NOBODY]}
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, NOBODY]}
+    host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", CLOSED: None, LOCAL6: f"a A {ONE}"})
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32) == {"lacking": [TWO, CLOSED]}
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, CLOSED]}
     assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
     assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
     host(net, {ONE: f"a A {ONE}\n{tlsa}"}, parent="luz NS lost.luz")
@@ -181,13 +181,13 @@ def test_pool_copy_is_valid_only_if_one_key_signs_keys_and_denials(net, pool_dns
     zone = Zone("mx.example", f"@ DNSKEY {other.dnskey}", key=key)
     zone.has_nsec3, net.zones[ONE] = True, [zone]
     zone.exceptions["SOA"] = sooner = Zone("mx.example", "", key=key, age_days=0.5)
-    valid, silent = pool_dnssec(ONE, NOBODY)["copies"]
+    valid, silent = pool_dnssec(ONE, CLOSED)["copies"]
     assert (valid["status"], valid["signer"]) == ("valid", key.dnskey.key.hex())
     assert sorted(valid["keys"]) == sorted(each.dnskey.key.hex() for each in (key, other))
     assert (valid["expires_s"], silent["status"], silent["address"]) == (
         sooner.validity[1],
         "no-answer",
-        NOBODY,
+        CLOSED,
     )
     for kind, signer, status in [
         ("NSEC3", {}, "missing"),

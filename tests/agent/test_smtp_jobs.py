@@ -19,7 +19,7 @@ from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=25)
 
-OWN, OTHER = "10.66.0.1", "10.66.0.2"
+LOCAL, OTHER = "10.66.0.1", "10.66.0.2"
 KEY = "aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"
 TOKEN = "000102030405060708090a0b0c0d0e0f"
 CERTIFICATE = f"{sandbox.SCRATCH}/server.pem"
@@ -37,8 +37,8 @@ REPLIES = {
 @pytest.fixture(scope="module", autouse=True)
 def pin():
     """Prepares the sandbox. Returns the pin of the servers' TLS key."""
-    sandbox.add_addresses(OWN, OTHER)
-    settings = f"name ana\nvpn_address {OWN}\nalert_to ana@elsewhere.test\nresolvers 127.0.0.1\n"
+    sandbox.add_addresses(LOCAL, OTHER)
+    settings = f"name ana\nvpn_address {LOCAL}\nalert_to ana@elsewhere.test\nresolvers 127.0.0.1\n"
     for name, text in {"meshd.conf": settings, "friends": "", "domains": "", "blocked": ""}.items():
         sandbox.write(f"{sandbox.SCRATCH}/etc/meshd/test/{name}", text)
     key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", CERTIFICATE)
@@ -314,7 +314,7 @@ def test_quarantine_notice_goes_to_the_postmaster(job):
 
 
 def test_ingress_status_detects_listener(job):
-    with socket.create_server((OWN, 2525)):
+    with socket.create_server((LOCAL, 2525)):
         assert job("ingress-status")["has_listener"]
     assert not job("ingress-status")["has_listener"]
 
@@ -418,7 +418,7 @@ def test_local_relay_probe_reports_up_deferring_or_down(job, pin, configure):
         assert result["default_key"] == [pin]
     with serving(scripted({"MAIL": "452 4.3.1 Full"}), "0.0.0.0"):
         assert list(job("mta-probe").values())[:3] == [False, True, "452 4.3.1 Full"]
-    assert job("mta-probe")["reason"] == {"failure": "connection-refused", "subject": f"{OWN}:25"}
+    assert job("mta-probe")["reason"] == {"failure": "connection-refused", "subject": f"{LOCAL}:25"}
 
 
 def test_runs_alert_command_and_falls_back_to_mail(job, configure):
@@ -462,10 +462,10 @@ def test_ingress_status_reports_full_disk_and_malformed_file(job):
 def test_notices_use_meshctl_text_and_survive_lone_dot(job, exit_eva, monkeypatch):
     sandbox.write(f"{sandbox.SCRATCH}/bin/meshctl", '#!/bin/sh\nshift 4\necho "Head\n\n.\n$*"\n', 0o755)
     monkeypatch.setenv("PATH", f"{sandbox.SCRATCH}/bin", prepend=":")
-    away = {"kind": "away", "name": "eva", "address": "eva@elsewhere.test", "duration_s": 7}
+    outage = {"kind": "away", "name": "eva", "address": "eva@elsewhere.test", "duration_s": 7}
     for name, request, arguments in (
         ("alert", {"subjects": ["a", "b"], "kind": "firing"}, "alert firing a b"),
-        ("absence-notice", away, "absence-notice away eva 7"),
+        ("absence-notice", outage, "absence-notice away eva 7"),
     ):
         received = []
         with serving(scripted({}, received), port=2587):

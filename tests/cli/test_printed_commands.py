@@ -44,7 +44,7 @@ FORMAT_SAMPLES = {
 }
 
 
-def catalogue_texts():
+def catalog_texts():
     for path in (SOURCE / "po").glob("*.po"):
         entries = re.findall(r'^msg(?:id|str)\S* ((?:".*"\n)+)', sandbox.read(path), re.M)
         yield from ("".join(map(ast.literal_eval, entry.splitlines())) for entry in entries)
@@ -130,7 +130,7 @@ def refusals(server, key_line_of):
 
 
 def test_each_command_in_a_message_is_accepted(refusals):
-    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in catalogue_texts()]
+    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in catalog_texts()]
     texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
     assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens()])) == {}
 

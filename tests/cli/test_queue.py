@@ -56,12 +56,12 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         message("2", "a@ana.example"),
     ]
     at_rosa = [message("3", "a@luz.example"), message("4", '"@"@new\x1b.example', 30)]
-    away = {**ANA, "key": "e" * 58, "name": "eva"}
+    offline = {**ANA, "key": "e" * 58, "name": "eva"}
     queues = [
         listing(SELF, *here),
         listing(ANA),
         listing(ROSA, *at_rosa, more=5),
-        listing(away, state="failed"),
+        listing(offline, state="failed"),
     ]
     daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(SELF), listing(ANA, state="pending")]})
     daemon.answer_to("queue-answers", {"id": 7, "queues": queues})
@@ -72,7 +72,7 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
             counted("gone.example", None, 1),
             counted("refused.example", ANA, 0),
         ]
-        + [counted("luz.example", relay, 6) for relay in (ANA, ROSA, away)],
+        + [counted("luz.example", relay, 6) for relay in (ANA, ROSA, offline)],
     )
     entries = json.loads(server.ok("--json", "queue"))
     assert daemon.calls() == [["ask-queues"], ["queue-answers", "7"], ["queue"]]
@@ -81,7 +81,7 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         ("ana.example", None, 2, 500, True, 3),
         ("refused.example", ANA, 0, 9, False, 0),
         ("luz.example", ROSA, 6, 9, False, 1),
-        ("luz.example", away, 6, 9, False, 0),
+        ("luz.example", offline, 6, 9, False, 0),
         ("new?.example", ROSA, 1, 30, False, 1),
     ]
 

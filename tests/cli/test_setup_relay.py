@@ -49,7 +49,7 @@ def listening(program, *addresses):
 
 REJECTS = "Your mail server rejects external clients on port 26"
 MOVE = "server=$(server_on 25); print_change 25 26"
-BACK = 'server=$(server_on 25); describe_rollback 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
+ROLLBACK = 'server=$(server_on 25); describe_rollback 26 "$(moves_between 25 26 | cut -d " " -f 2)"'
 
 
 @pytest.mark.parametrize(
@@ -76,14 +76,14 @@ def test_container_keeps_its_addresses_unless_they_are_unsafe(
     shell, image, addresses, report, change, rollback
 ):
     assert change in shell(MOVE, report, docker=inspected(image, *addresses))
-    assert rollback in shell(BACK, report, docker=inspected(image, *addresses))
+    assert rollback in shell(ROLLBACK, report, docker=inspected(image, *addresses))
 
 
 def test_container_leaves_loopback_only_when_required(shell, tmp_path):
     docker = inspected("any", "127.0.0.1")
     (tmp_path / "port-25.json").write_text('{"bindings": ["127.0.0.1:25:25"]}')
     assert "-p 0.0.0.0:26:25 instead of -p 127.0.0.1:25:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
-    assert "-p 127.0.0.1:25:25 instead of -p 0.0.0.0:26:25" in shell(BACK, ONLY_A_PROXY, docker=docker)
+    assert "-p 127.0.0.1:25:25 instead of -p 0.0.0.0:26:25" in shell(ROLLBACK, ONLY_A_PROXY, docker=docker)
     (tmp_path / "meshd.conf").write_text("home localhost 25 hidden\n")
     assert "with -p 127.0.0.1:26:25" in shell(MOVE, ONLY_A_PROXY, docker=docker)
 
@@ -113,8 +113,8 @@ def test_reads_other_servers_addresses_from_sockets(shell, program, addresses, c
 
 
 def replies(code):
-    stranger = {"result": "passed" if code == 250 else "failed" if code else "not_run", "code": code}
-    return {"domains": [{"domain": "a.example", "stranger": {**stranger, "reason": str(code)}}]}
+    external = {"result": "passed" if code == 250 else "failed" if code else "not_run", "code": code}
+    return {"domains": [{"domain": "a.example", "stranger": {**external, "reason": str(code)}}]}
 
 
 @pytest.mark.parametrize(

@@ -12,13 +12,13 @@ from tests.support.terminal import Terminal
 
 
 @pytest.mark.parametrize(
-    "environment, has_colour", [({}, True), ({"NO_COLOR": "1"}, False), ({"TERM": "dumb"}, False)]
+    "environment, has_color", [({}, True), ({"NO_COLOR": "1"}, False), ({"TERM": "dumb"}, False)]
 )
-def test_color(server, daemon, environment, has_colour):
+def test_color(server, daemon, environment, has_color):
     daemon.reply = json.dumps({"result": load("status")}).encode()
     with Terminal([server.meshctl, "--prefix", server.prefix, "status"], **environment) as terminal:
         output = terminal.read_until("luz.example")
-    assert ("\x1b[1;32mOK: mail is arriving at luz\x1b[0m" in output) == ("\x1b" in output) == has_colour
+    assert ("\x1b[1;32mOK: mail is arriving at luz\x1b[0m" in output) == ("\x1b" in output) == has_color
 
 
 SHELLS = {

@@ -102,7 +102,7 @@ class Member:
 LUZ, ANA, EVA, ROSA, MAL, PAZ, TEO = map(Member, _NAMES)
 
 
-class Claim(NamedTuple):
+class RawCredentials(NamedTuple):
     """Credentials that send an arbitrary handshake payload."""
 
     static: bytes
@@ -222,7 +222,7 @@ class Peer(session.Session):
         message = self.expect(messages.Beacon, matches)
         return documents.verify(Beacon, message.data), message.age_ms
 
-    def last_words(self):
+    def read_until_closed(self):
         """Waits until meshd closes the connection. Returns the unconsumed messages."""
         with contextlib.suppress(*CLOSED):
             while True:
@@ -231,7 +231,7 @@ class Peer(session.Session):
 
     def refusal(self):
         """Waits until meshd closes the connection. Returns the reason from its final REFUSE."""
-        words = self.last_words()
+        words = self.read_until_closed()
         assert words and type(words[-1]) is messages.Refuse, words
         return Reason(words[-1].reason)
 

@@ -16,7 +16,7 @@ DOMAIN = "luz.example"
 
 def assert_protocol_error(peer, what=None):
     """Asserts that meshd sent ERROR and REFUSE 5 and then closed the connection."""
-    words = peer.last_words()[-2:]
+    words = peer.read_until_closed()[-2:]
     assert [type(word) for word in words] == [messages.Error, messages.Refuse], what
     assert words[0].text and words[1].reason == Reason.PROTOCOL_ERROR, what
 
@@ -80,7 +80,7 @@ def test_message_vectors_get_expected_verdicts(ana):
         if verdict == "invalid":
             assert_protocol_error(luz, name)
         elif type(messages.decode(data)) is messages.Refuse:
-            assert messages.Error not in map(type, luz.last_words()), name
+            assert messages.Error not in map(type, luz.read_until_closed()), name
         else:
             assert luz.errors() == [], name
 

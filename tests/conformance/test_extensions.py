@@ -6,7 +6,17 @@ import pytest
 from tests.conformance.pymesh import documents, messages, wire
 from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
 from tests.conformance.pymesh.messages import CardVersion
-from tests.conformance.rig import EVA, HELLO, LATER_VALUES, LUZ, PAZ, Claim, array, packed_values, vectors
+from tests.conformance.rig import (
+    EVA,
+    HELLO,
+    LATER_VALUES,
+    LUZ,
+    PAZ,
+    RawCredentials,
+    array,
+    packed_values,
+    vectors,
+)
 
 pytestmark = pytest.mark.sandbox(seconds=10)
 
@@ -17,7 +27,7 @@ def test_skips_future_hello_values_and_features(ana):
     """SPEC 5.3, 13.1."""
     hello = array(*packed_values(HELLO._replace(highest_version=9, features=2**64 - 1)), *LATER)
     assert messages.decode_hello(hello).highest_version == 9
-    assert ana.open(LUZ, Claim.with_hello(LUZ, hello)).errors() == []
+    assert ana.open(LUZ, RawCredentials.with_hello(LUZ, hello)).errors() == []
 
 
 def test_skips_future_values_of_any_type_in_messages_and_entries(ana):

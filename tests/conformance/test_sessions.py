@@ -19,7 +19,7 @@ from tests.conformance.rig import (
     POOL,
     POOLS,
     ROSA,
-    Claim,
+    RawCredentials,
     Peer,
     vectors,
 )
@@ -66,21 +66,21 @@ def test_payload_of_message_1_is_ignored(ana):
 _PROOF, _STATIC = LUZ.credentials.proof(), LUZ.credentials.static
 _HELLO = messages.encode_hello(HELLO)
 BAD_PROOFS = {
-    "replayed-with-another-static-key": Claim(bytes([7]) * 32, _PROOF),
-    "signed-by-another-key": Claim(EVA.credentials.static, LUZ.key + EVA.credentials.proof()[32:]),
-    "signed-as-a-card": Claim(
+    "replayed-with-another-static-key": RawCredentials(bytes([7]) * 32, _PROOF),
+    "signed-by-another-key": RawCredentials(EVA.credentials.static, LUZ.key + EVA.credentials.proof()[32:]),
+    "signed-as-a-card": RawCredentials(
         _STATIC, LUZ.key + LUZ.identity.sign(documents.Card.CONTEXT, noise.public_key(_STATIC)) + _HELLO
     ),
-    "empty": Claim(_STATIC, b""),
-    "without-a-hello": Claim.with_hello(LUZ, b""),
-    "byte-after-the-hello": Claim.with_hello(LUZ, _HELLO + b"\0"),
+    "empty": RawCredentials(_STATIC, b""),
+    "without-a-hello": RawCredentials.with_hello(LUZ, b""),
+    "byte-after-the-hello": RawCredentials.with_hello(LUZ, _HELLO + b"\0"),
 }
 
 
 @pytest.mark.parametrize("name", BAD_PROOFS)
 def test_bad_proof_closes_the_connection(ana, name):
     """SPEC 5.2, 5.8."""
-    assert ana.call(LUZ, BAD_PROOFS[name]).last_words() == []
+    assert ana.call(LUZ, BAD_PROOFS[name]).read_until_closed() == []
     ana.wait_for_log("rejected", LUZ.address)
 
 
@@ -96,11 +96,11 @@ def test_bad_first_message_closes_the_connection(ana):
 def test_hello_vectors_get_expected_verdicts(ana):
     """SPEC 5.3, 5.8, 13.1."""
     for name, (verdict, hello) in vectors("hellos").items():
-        peer = ana.call(LUZ, Claim.with_hello(LUZ, hello))
+        peer = ana.call(LUZ, RawCredentials.with_hello(LUZ, hello))
         if verdict == "valid":
             assert type(peer.receive()) in (messages.Ping, messages.Refuse), name
         else:
-            assert peer.last_words() == [], name
+            assert peer.read_until_closed() == [], name
 
 
 @pytest.mark.parametrize(
@@ -116,7 +116,7 @@ def test_hello_vectors_get_expected_verdicts(ana):
 )
 def test_refusal_carries_only_first_applicable_reason(ana, member, hello, reason):
     """SPEC 5.5, 5.6, 13.3."""
-    assert ana.call(member, **hello).last_words() == [(reason,)]
+    assert ana.call(member, **hello).read_until_closed() == [(reason,)]
 
 
 def test_accepts_overlapping_versions_and_overlapping_or_empty_pools(ana):
@@ -167,7 +167,7 @@ def test_any_refusal_ends_the_session_and_gets_no_answer(ana):
     for reason in (*Reason, 99, 2**64 - 1):
         luz = ana.open(LUZ)
         luz.send(messages.Refuse(reason))
-        assert not {type(message) for message in luz.last_words()} & {messages.Refuse, messages.Error}
+        assert not {type(message) for message in luz.read_until_closed()} & {messages.Refuse, messages.Error}
 
 
 def test_message_can_come_in_fragments_of_one_byte(ana):
@@ -222,7 +222,7 @@ def test_initiator_refuses_incompatible_peer(stopped, hello, reason):
     stopped.start()
     luz = stopped.answer(listener, LUZ.credentials._replace(hello=HELLO._replace(**hello)))
     luz.send(messages.Ping())
-    assert luz.last_words() == [(reason,)]
+    assert luz.read_until_closed() == [(reason,)]
 
 
 def test_card_can_change_dialed_port_but_not_host(ana):
@@ -247,7 +247,7 @@ def test_newer_session_from_same_initiator_wins(ana):
         assert later.errors() == []
 
 
-def dialled_by_meshd(stopped, member):
+def dialed_by_meshd(stopped, member):
     """Returns a session initiated by meshd that is still waiting for the member's PING."""
     listener = stopped.listen(member)
     stopped.start()
@@ -259,7 +259,7 @@ def dialled_by_meshd(stopped, member):
 def test_lower_key_wins_simultaneous_open(stopped, member, is_meshds_first):
     """SPEC 5.7."""
     assert LUZ.key < ANA.key < PAZ.key
-    meshds = dialled_by_meshd(stopped, member)
+    meshds = dialed_by_meshd(stopped, member)
     if is_meshds_first:
         meshds.send(messages.Ping())
         meshds.expect(messages.Have)
@@ -274,7 +274,7 @@ def test_lower_key_wins_simultaneous_open(stopped, member, is_meshds_first):
 
 def test_friend_that_has_restarted_replaces_its_old_session(stopped):
     """SPEC 5.7: although its key is the higher one."""
-    old = dialled_by_meshd(stopped, PAZ)
+    old = dialed_by_meshd(stopped, PAZ)
     old.send(messages.Ping())
     old.expect(messages.Have)
     new = stopped.open(PAZ, PAZ.credentials._replace(static=os.urandom(32)))

@@ -21,22 +21,22 @@ def test_silent_peer_is_pinged_and_then_dropped(ana):
     luz = ana.open(LUZ)
     luz.expect(messages.Ping)
     assert time.monotonic() - began > session.PING_SECONDS - SLACK_SECONDS
-    luz.last_words()
+    luz.read_until_closed()
     assert time.monotonic() - began > session.SILENCE_SECONDS - SLACK_SECONDS
 
 
 def test_each_refusal_makes_the_initiator_back_off(stopped):
     """SPEC 5.1. Each friend refuses in its own way; two of them accept the session first."""
-    ways = {
+    refusals = {
         LUZ: (False, Reason.NOT_A_FRIEND),
         PAZ: (True, Reason.DUPLICATE),
         ROSA: (True, Reason.PROTOCOL_ERROR),
     }
-    listeners = {member: stopped.listen(member) for member in ways}
+    listeners = {member: stopped.listen(member) for member in refusals}
     stopped.start()
 
     def last_pause(member):
-        accepts_first, reason = ways[member]
+        accepts_first, reason = refusals[member]
         for _ in range(5):
             peer = stopped.answer(listeners[member], member.credentials)
             if accepts_first:
@@ -48,5 +48,5 @@ def test_each_refusal_makes_the_initiator_back_off(stopped):
         return time.monotonic() - refused
 
     with ThreadPoolExecutor() as threads:
-        pauses = list(threads.map(last_pause, ways))
+        pauses = list(threads.map(last_pause, refusals))
     assert min(pauses) > 3, pauses  # 8 s minus jitter

@@ -29,7 +29,7 @@ def world(build):
     """ana performs the lookups. The machines `provider` and `thief` can each run NSD."""
     community = Community(build, "bridge")
     community.join("ana", 11)
-    community.add_machine("hoster", 20, "bridge")
+    community.add_machine("provider", 20, "bridge")
     community.add_machine("thief", 66, "bridge")
     return community
 
@@ -59,22 +59,22 @@ def look_up(world, domain):
 
 
 def test_hijacked_delegation_ends_when_the_parent_is_restored(world):
-    hoster, thief, domain = world["hoster"], world["thief"], "hijacked.example"
-    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n@ MX 10 {TRUE_MX}.")
+    provider, thief, domain = world["provider"], world["thief"], "hijacked.example"
+    serve(provider, domain, f"@ NS ns\nns A {provider.public}\n@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"@ NS evil\nevil A {thief.public}\n@ MX 10 {FORGED_MX}.")
     delegate(world, domain, evil=thief.public)
     assert world.dig(domain, "NS") == [f"evil.{domain}."]
     assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
 
-    delegate(world, domain, ns=hoster.public)
+    delegate(world, domain, ns=provider.public)
     assert world.dig(domain, "NS") == [f"evil.{domain}."], "the resolver is meant to be still poisoned"
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 
 def test_recovers_from_hijacked_name_server_address(world):
     """The name server is in a provider's zone, so the referral has no glue."""
-    hoster, thief, domain = world["hoster"], world["thief"], "customer.example"
-    serve(hoster, domain, f"@ NS ns.provider.net.\n@ MX 10 {TRUE_MX}.")
+    provider, thief, domain = world["provider"], world["thief"], "customer.example"
+    serve(provider, domain, f"@ NS ns.provider.net.\n@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"@ NS ns.provider.net.\n@ MX 10 {FORGED_MX}.")
     world.set_zone("example", f"ns.example. A {REGISTRAR}\n{domain}. NS ns.provider.net.")
     world.set_zone("net", "")
@@ -82,25 +82,25 @@ def test_recovers_from_hijacked_name_server_address(world):
     assert world.dig("ns.provider.net", "A") == [thief.public]
     assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
 
-    world.set_zone("provider.net", f"ns {DAY} A {hoster.public}")
+    world.set_zone("provider.net", f"ns {DAY} A {provider.public}")
     assert world.dig("ns.provider.net", "A") == [thief.public], "the resolver is meant to be still poisoned"
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 
 def test_looks_up_undelegated_subdomain_in_parent_zone(world):
-    hoster, domain = world["hoster"], "parent.example"
-    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\nlists.a MX 10 {TRUE_MX}.")
-    delegate(world, domain, ns=hoster.public)
+    provider, domain = world["provider"], "parent.example"
+    serve(provider, domain, f"@ NS ns\nns A {provider.public}\nlists.a MX 10 {TRUE_MX}.")
+    delegate(world, domain, ns=provider.public)
     assert look_up(world, f"lists.a.{domain}") == [f"mx 10 {TRUE_MX}"]
     assert look_up(world, domain) == []
 
 
 def test_disagreeing_name_servers_give_no_quorum(world):
-    hoster, thief, domain = world["hoster"], world["thief"], "split.example"
-    servers = f"@ NS a\n@ NS b\na A {hoster.public}\nb A {thief.public}\n"
-    serve(hoster, domain, f"{servers}@ MX 10 {TRUE_MX}.")
+    provider, thief, domain = world["provider"], world["thief"], "split.example"
+    servers = f"@ NS a\n@ NS b\na A {provider.public}\nb A {thief.public}\n"
+    serve(provider, domain, f"{servers}@ MX 10 {TRUE_MX}.")
     serve(thief, domain, f"{servers}@ MX 10 {FORGED_MX}.")
-    delegate(world, domain, a=hoster.public, b=thief.public)
+    delegate(world, domain, a=provider.public, b=thief.public)
     assert look_up(world, domain) == ["no-quorum servers-disagree"]
 
 
@@ -113,11 +113,11 @@ def test_skips_name_server_with_private_address(world):
 
 
 def test_large_mx_set_is_complete_or_an_error(world):
-    hoster, domain = world["hoster"], "large.example"
+    provider, domain = world["provider"], "large.example"
     records = [f"forty MX {n} mx{n}.{domain}." for n in range(40)]
     records += [f"hundred MX {n} mx{n}.{domain}." for n in range(100)]
-    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n" + "\n".join(records))
-    delegate(world, domain, ns=hoster.public)
+    serve(provider, domain, f"@ NS ns\nns A {provider.public}\n" + "\n".join(records))
+    delegate(world, domain, ns=provider.public)
     assert look_up(world, f"forty.{domain}") == [f"mx {n} mx{n}.{domain}" for n in range(40)]
     assert [line.split()[0] for line in look_up(world, f"hundred.{domain}")] == ["malformed"]
 
@@ -129,37 +129,37 @@ def test_referral_loop_terminates(world):
 
 
 def test_lost_datagram_does_not_mark_name_server_down(world):
-    ana, hoster, pool = world["ana"], world["hoster"], "lossy.example"
-    serve(hoster, pool, f"@ NS ns\nns A {hoster.public}")
-    delegate(world, pool, ns=hoster.public)
-    hoster.run("nft", "add table ip lossy; add chain ip lossy in { type filter hook input priority 0; }")
-    hoster.run("nft", f"add rule ip lossy in ip saddr {ana.public} udp dport 53 numgen inc mod 2 0 drop")
+    ana, provider, pool = world["ana"], world["provider"], "lossy.example"
+    serve(provider, pool, f"@ NS ns\nns A {provider.public}")
+    delegate(world, pool, ns=provider.public)
+    provider.run("nft", "add table ip lossy; add chain ip lossy in { type filter hook input priority 0; }")
+    provider.run("nft", f"add rule ip lossy in ip saddr {ana.public} udp dport 53 numgen inc mod 2 0 drop")
     [server] = run_job(ana, "delegation", pools=[{"pool": pool}])["pools"][0]["servers"]
     assert server["name"] == f"ns.{pool}" and server["is_authoritative"]
 
 
 def test_domain_add_refuses_a_friends_domain(world):
     """ana does not relay, so her meshd knows nothing of that domain."""
-    ana, hoster, domain = world["ana"], world["hoster"], "friend.example"
+    ana, provider, domain = world["ana"], world["provider"], "friend.example"
     world.join("luz", 21)
     world.befriend("ana", "luz")
     name = f"{world.key_line('luz').split()[2][:16]}.{POOL}."
-    serve(hoster, domain, f"@ NS ns\nns A {hoster.public}\n@ MX 10 {TRUE_MX}.\n@ MX 50 {name}")
-    delegate(world, domain, ns=hoster.public)
+    serve(provider, domain, f"@ NS ns\nns A {provider.public}\n@ MX 10 {TRUE_MX}.\n@ MX 50 {name}")
+    delegate(world, domain, ns=provider.public)
     refusal = ana.sh(f"meshctl domain add free.{domain} {domain}", check=False)
     assert "your friend luz" in refusal and domain not in ana.sh("meshctl domain list")
     assert "Cannot look up" not in ana.sh(f"meshctl domain add free.{domain}")
     ana.sh(re.search("meshctl domain add --force .*", refusal)[0])
     assert domain in ana.sh("meshctl domain list").split()
 
-    delegate(world, "lame.example", ns=hoster.public)
+    delegate(world, "lame.example", ns=provider.public)
     assert "Cannot look up" in ana.sh("meshctl domain add lame.example")
     assert "lame.example" in ana.sh("meshctl domain list")
 
 
 def test_reports_deferred_domains_whose_mx_points_here(world):
     """SPEC 8.7"""
-    ana, hoster = world["ana"], world["hoster"]
+    ana, provider = world["ana"], world["provider"]
     records = {
         "named": "MX 10 implicit",
         "implicit": f"A {ana.public}",
@@ -168,8 +168,8 @@ def test_reports_deferred_domains_whose_mx_points_here(world):
         "members": f"MX 10 implicit\nmembers MX 50 aoqqpp7tzyil4hlq.{POOL}.",
     }
     zone = "".join(f"{name} {data}\n" for name, data in records.items())
-    serve(hoster, "shop.example", f"@ NS ns\nns A {hoster.public}\n{zone}")
-    delegate(world, "shop.example", ns=hoster.public)
+    serve(provider, "shop.example", f"@ NS ns\nns A {provider.public}\n{zone}")
+    delegate(world, "shop.example", ns=provider.public)
     directory = f"/var/lib/meshd/{NET}/tables/milter"
     ana.sh(f"install -d -o meshd -g meshd-milter -m 2750 {directory}")  # as on a relay
     wait_until("meshd has the socket", lambda: ana.sh(f"find {directory} -type s -perm 660"))

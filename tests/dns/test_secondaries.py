@@ -23,7 +23,7 @@ XFR_PORT = 42
 PRIMARY = ("-p", str(XFR_PORT))  # dig options to query meshd instead of the name server
 KEY16_LENGTH = 16
 BY_PUBLISHER = ("SOA", "DNSKEY", "RRSIG", "NSEC3", "TLSA")  # types whose records differ while there is no DS
-STAND_IN_PRIMARY_CONF = f"""server:
+FAKE_PRIMARY_CONF = f"""server:
     ip-address: 127.0.0.1@{XFR_PORT}
     username: root
     database: ""
@@ -290,7 +290,7 @@ def test_serial_from_the_future_is_overtaken(c):
         machine.write(
             "/etc/future/zone", f"$ORIGIN {POOL}.\n@ 60 SOA a b {future} 60 30 2419200 60\n{zone}\n"
         )
-        machine.write("/etc/future/nsd.conf", STAND_IN_PRIMARY_CONF)
+        machine.write("/etc/future/nsd.conf", FAKE_PRIMARY_CONF)
         shutil.copy("/usr/sbin/nsd", machine.path("/etc/future"))  # nsd is masked on luz
         machine.sh("/etc/future/nsd -c /etc/future/nsd.conf")
     for name, machine in c.members.items():

@@ -338,7 +338,7 @@ class Home:
     def connect(self, **options):
         return Relay(self.ana, **options)
 
-    def connect_as_own_relay(self):
+    def connect_as_local_relay(self):
         return Relay(self.own, source=LOOPBACK, helo="luz.pool.test")
 
     def quarantine(self):

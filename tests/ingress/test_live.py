@@ -90,9 +90,9 @@ def test_quarantines_queued_mail_once_for_all_rejected_recipients(home, server):
 def test_passes_verdict_to_client_at_each_step(home, server):
     verdicts = {SPAM: SPAM, GREYLISTED: GREYLISTED, "421-Too\x1b\r\n421 many": "451 Too? many"}
     for step in STEPS:
-        for reply, heard in verdicts.items():
+        for reply, expected in verdicts.items():
             server.replies_to = {rig.CLIENT: {step: reply, "HELO": reply}}
-            assert home.connect().send(live=True) == heard, step
+            assert home.connect().send(live=True) == expected, step
     assert not home.quarantine()
 
 

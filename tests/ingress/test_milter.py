@@ -113,7 +113,7 @@ def postfix(milter):
 
 
 @contextlib.contextmanager
-def false_ingress(home, *pieces):
+def fake_ingress(home, *pieces):
     """A fake ingress with the home's key. Ignores its input, sends `pieces` and disconnects."""
 
     def serve():
@@ -151,8 +151,8 @@ def test_distinguishes_local_containers_from_other_private_clients(server, milte
     for link, address in (("br-mailcow", "172.22.1.1/24"), ("lan", "192.168.1.1/24")):
         sandbox.run("ip", "link", "add", link, "type", "veth")
         sandbox.run("ip", "address", "add", address, "dev", link)
-    own, strangers = ["172.22.1.253", "192.168.1.1", "127.0.0.1"], ["172.22.2.1", "192.168.1.9", "10.66.0.77"]
-    for client in own + strangers:
+    own, external = ["172.22.1.253", "192.168.1.1", "127.0.0.1"], ["172.22.2.1", "192.168.1.9", "10.66.0.77"]
+    for client in own + external:
         session = Postfix(client)
         assert (session.rcpt(), session.ask("E")) == (CONTINUE, DISCARD)
         session.close()
@@ -179,7 +179,7 @@ def test_reassembles_split_replies_and_defers_on_malformed_ones(home, postfix):
         ((begun, b"250-Ok\r\nhello\r\n"), RETRY),
         ((begun, b"250 " + b"x" * 70000 + b"\r\n"), RETRY),
     ]:
-        with false_ingress(home, *pieces):
+        with fake_ingress(home, *pieces):
             assert postfix.rcpt() == reply
         postfix.send("M", "<x@out.test>\0")
 

@@ -42,7 +42,7 @@ def container(home):
 
 
 def clients_seen(home, server, *clients):
-    session = home.connect_as_own_relay()
+    session = home.connect_as_local_relay()
     for client in clients:
         assert session.send(client=client).startswith("250"), client
     return [seen.client for seen in server.deliveries]
@@ -67,14 +67,14 @@ def test_server_behind_a_published_port_gets_mail_from_any_client(home, containe
 
 def test_defers_live_ipv6_client_if_server_lacks_ipv6(home, container):
     """SPEC 9.4"""
-    session = home.connect_as_own_relay()
+    session = home.connect_as_local_relay()
     assert session.send(client=rig.CLIENT6, live=True).startswith("451 4.4.4")
     assert session.send(live=True).startswith("250")
 
 
 def test_quarantine_records_local_relay(home, moved):
     moved.replies = {".": "554 5.7.1 Spam"}
-    assert home.connect_as_own_relay().send().startswith("250")
+    assert home.connect_as_local_relay().send().startswith("250")
     [entry] = home.quarantine()
     assert (entry["relay"], entry["client"]) == ("luz", rig.CLIENT)
 
@@ -97,10 +97,10 @@ def test_listens_on_loopback_only_if_network_has_relay(home):
     sandbox.run("mkdir", "-p", "/var/spool/meshd-relay/test")
     home.stop()
     home.start()
-    assert home.connect_as_own_relay().send().startswith("250")
+    assert home.connect_as_local_relay().send().startswith("250")
     assert rig.Relay(home.own).greeting == ""  # the local key is only accepted on loopback
 
 
 def test_idle_local_connections_do_not_lock_out_local_relay(home, moved):
     with rig.idle_local_connections():
-        assert home.connect_as_own_relay().greeting.startswith("220")
+        assert home.connect_as_local_relay().greeting.startswith("220")

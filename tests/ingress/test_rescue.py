@@ -148,7 +148,7 @@ def test_local_relay_connects_despite_idle_connections(home, start):
     rescue = start("Maildir")
     with rig.idle_local_connections() as idle:
         assert idle[0].recv(1) == b""
-        assert offer(home.connect_as_own_relay(), "A1", "luz") == ["ok", DEFERRAL]
+        assert offer(home.connect_as_local_relay(), "A1", "luz") == ["ok", DEFERRAL]
     rescue.wait_for("Relay luz connected")
 
 

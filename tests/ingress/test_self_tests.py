@@ -9,7 +9,7 @@ from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=30)
 
-FOREIGN_PROBES = [f"192.0.2.{host}" for host in range(256)]
+EXTERNAL_PROBES = [f"192.0.2.{host}" for host in range(256)]
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ def test_probes_detect_masquerading_in_front_of_container(home, server, nat):
         nat(rule)
         probe_again(home)
         home.wait_for(visibility=expected)
-    assert any(seen.client in FOREIGN_PROBES for seen in server.dialogues)
+    assert any(seen.client in EXTERNAL_PROBES for seen in server.dialogues)
 
 
 def test_routing_rule_takes_priority_over_tunnel_rules(home, server):
@@ -71,12 +71,12 @@ def rejected_domains():
 @pytest.mark.parametrize(
     "clients, reply, is_lacking",
     [
-        (FOREIGN_PROBES, "454 4.7.1 <postmaster@shop.test>: Relay access denied", True),
-        (FOREIGN_PROBES, "550 relay not permitted", True),
-        (FOREIGN_PROBES, "550 Unrouteable address", True),
-        ([*FOREIGN_PROBES, rig.LOOPBACK], "550 Invalid recipient", True),
-        (FOREIGN_PROBES, "450 4.2.0 Greylisted", False),
-        (FOREIGN_PROBES, "554 5.7.1 Client host blocked using relays.test", False),
+        (EXTERNAL_PROBES, "454 4.7.1 <postmaster@shop.test>: Relay access denied", True),
+        (EXTERNAL_PROBES, "550 relay not permitted", True),
+        (EXTERNAL_PROBES, "550 Unrouteable address", True),
+        ([*EXTERNAL_PROBES, rig.LOOPBACK], "550 Invalid recipient", True),
+        (EXTERNAL_PROBES, "450 4.2.0 Greylisted", False),
+        (EXTERNAL_PROBES, "554 5.7.1 Client host blocked using relays.test", False),
     ],
     ids=["postfix", "exim", "no postmaster", "trusts nobody", "greylisting", "blocklist"],
 )

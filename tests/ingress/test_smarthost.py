@@ -44,7 +44,7 @@ def set_password(text):
     (rig.ETC / "new").rename(PASSWORD_FILE)
 
 
-def name_exits(home, *names):
+def configure_exits(home, *names):
     """Restarts the ingress with these exits, and an open port."""
     home.stop()
     home.configure("\n".join(f"exit {name}" for name in names))
@@ -74,13 +74,13 @@ def start_exit(home, name):
 
 @pytest.fixture
 def ana(home):
-    name_exits(home, "ana")
+    configure_exits(home, "ana")
     yield from start_exit(home, "ana")
 
 
 @pytest.fixture
 def rosa(home, ana):
-    name_exits(home, "ana", "rosa")
+    configure_exits(home, "ana", "rosa")
     yield from start_exit(home, "rosa")
 
 
@@ -336,7 +336,7 @@ def test_denied_exit_gets_no_mail(home, ana):
 # --- Limits ---
 
 
-def crowd(count, source):
+def open_idle_connections(count, source):
     """Returns idle connections, each of which has been greeted."""
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     sockets = [socket.create_connection(("127.0.0.25", 925), 60, (source, 0)) for _ in range(count)]
@@ -354,11 +354,11 @@ def is_open(idle):
 
 def test_connection_flood_evicts_oldest_without_locking_out_clients(home, server, ana):
     logged_in = log_in()
-    (other,) = crowd(1, "127.0.0.2")
-    same_address = crowd(257, "127.0.0.1")
+    (other,) = open_idle_connections(1, "127.0.0.2")
+    same_address = open_idle_connections(257, "127.0.0.1")
     assert [is_open(each) for each in (other, *same_address[:2])] == [True, False, True]
 
-    others = crowd(200, "127.0.0.3") + crowd(56, "127.0.0.4")
+    others = open_idle_connections(200, "127.0.0.3") + open_idle_connections(56, "127.0.0.4")
     assert [is_open(each) for each in (other, same_address[1], others[0])] == [False, True, True]
     assert send(logged_in)[0] == send()[0] == 250
     assert home.connect().send().startswith("250")

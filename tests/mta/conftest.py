@@ -36,7 +36,7 @@ class Home(fake_smtp.Server):
 
     def route_through_queue(self, pin=None):
         """Activates the route and forces all mail through the relay's queue."""
-        self.is_away_for_milter = True
+        self.is_down_for_milter = True
         self.route("active", pin)
 
 

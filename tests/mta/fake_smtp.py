@@ -79,7 +79,7 @@ class _Session(socketserver.BaseRequestHandler):
         self._reply(line.split()[0].upper(), "250 ok")
 
     def _on_xforward(self, line):
-        if "SOURCE=LIVE" in line and self.server.is_away_for_milter:
+        if "SOURCE=LIVE" in line and self.server.is_down_for_milter:
             self._send("421 4.4.1 Away")
             raise ConnectionAbortedError
         self._send("250 ok")
@@ -142,7 +142,7 @@ class Server(socketserver.ThreadingTCPServer):
     """
 
     has_implicit_tls = False
-    is_away_for_milter = False  # if set, accept only mail from the relay's queue
+    is_down_for_milter = False  # if set, accept only mail from the relay's queue
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
     allow_reuse_port = True  # the relay listens on the wildcard address

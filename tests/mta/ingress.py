@@ -59,7 +59,7 @@ class Ingress:
         self._relay.set_routes(f"{DOMAIN} {state} {ADDRESS} {PORT} {self.certificate.pin}")
 
     @contextlib.contextmanager
-    def away(self):
+    def offline(self):
         """Temporarily points the route at a closed port. The `with` block must queue a message."""
         self._relay.set_routes(f"{DOMAIN} active {ADDRESS} {PORT + 1} {self.certificate.pin}")
         yield

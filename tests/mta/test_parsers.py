@@ -175,7 +175,7 @@ class TestPostfixLists:
 
 
 class TestMinimalDsn:
-    OF_FRIEND = "Received: by friend with SMTP id A1; Sun, 27 Dec 2026 08:00:00 +0000"
+    FRIEND_HEADER = "Received: by friend with SMTP id A1; Sun, 27 Dec 2026 08:00:00 +0000"
 
     @staticmethod
     def notification(*recipients, to="x@sender.example", action="failed", text="SPAM", original="To: SPAM"):
@@ -195,17 +195,17 @@ class TestMinimalDsn:
         return awk("relay/minimal-dsn.awk", self.notification(*recipients, **parts), submit=submit)
 
     def test_changes_only_the_author_in_a_bounce_of_outbound_mail(self):
-        expected = self.notification("x@example.com", original=self.OF_FRIEND).splitlines()
+        expected = self.notification("x@example.com", original=self.FRIEND_HEADER).splitlines()
         expected[0] = "From: Mail Delivery System <MAILER-DAEMON@exit.invalid>"
-        assert self.rewrite("x@example.com", original=self.OF_FRIEND) == expected
+        assert self.rewrite("x@example.com", original=self.FRIEND_HEADER) == expected
 
     @pytest.mark.parametrize(
         "parts",
         [
-            {"original": f"Received: from x\n{OF_FRIEND}"},
-            {"original": f"Received: from x ({OF_FRIEND})"},
-            {"original": f"Received: from x\n\n--b\nContent-Type: message/rfc822\n\n{OF_FRIEND}"},
-            {"text": f"SPAM\n--c\n\n--c\nContent-Type: message/rfc822\n\n{OF_FRIEND}"},
+            {"original": f"Received: from x\n{FRIEND_HEADER}"},
+            {"original": f"Received: from x ({FRIEND_HEADER})"},
+            {"original": f"Received: from x\n\n--b\nContent-Type: message/rfc822\n\n{FRIEND_HEADER}"},
+            {"text": f"SPAM\n--c\n\n--c\nContent-Type: message/rfc822\n\n{FRIEND_HEADER}"},
         ],
         ids=["second_header", "helo_name", "body", "reason"],
     )

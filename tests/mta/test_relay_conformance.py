@@ -76,7 +76,7 @@ def extensions():
     return [line[4:] for line in reply.splitlines()[1:]]
 
 
-def spellings(local_part, domain):
+def address_variants(local_part, domain):
     """Returns ways to write an address. The relay need not accept them all."""
     return [
         f"{local_part}@{domain.upper()}",
@@ -145,7 +145,7 @@ class TestRelay:
         assert f"SIZE {100 * 2**20}" in extensions()
         body = 65000 * (998 * "x" + "\r\n")
         home.route("active")
-        home.is_away_for_milter = is_queued
+        home.is_down_for_milter = is_queued
         send(home.user, text=f"Subject: x\r\n\r\n{body}end")
         assert len(home.wait_for_message().text) > len(body)
 
@@ -241,12 +241,12 @@ class TestRelay:
         assert not relay.postfix("postqueue", "-j")
 
     def test_no_address_variant_is_queued_while_home_is_up(self, relay, new_home):
-        home, away = new_home(), new_home()
+        home, offline = new_home(), new_home()
         home.route("active")
         home.replies = {"RCPT": "450 4.1.8 Sender domain not found"}
-        away.route_through_queue()
-        disguised = [f"a@{home.domain}(@{away.domain}", f"a@{home.domain}(@{away.domain})"]
-        assert send_to_each(spellings("a", home.domain) + disguised) == 0
+        offline.route_through_queue()
+        disguised = [f"a@{home.domain}(@{offline.domain}", f"a@{home.domain}(@{offline.domain})"]
+        assert send_to_each(address_variants("a", home.domain) + disguised) == 0
         assert not relay.postfix("postqueue", "-j")
 
     @pytest.mark.parametrize("stage", ["greeting", "MAIL", "RCPT", "end of DATA"])
@@ -403,7 +403,7 @@ class TestRelay:
     def test_counts_every_accepted_address_variant(self, relay, home):
         home.close()
         home.route_through_queue()
-        accepted = send_to_each(spellings("a", home.domain))
+        accepted = send_to_each(address_variants("a", home.domain))
         assert accepted >= 4
         assert relay.wait_for_deferral(home.domain).messages == accepted
         listing = map(json.loads, relay.postfix("postqueue", "-j").splitlines())
@@ -511,7 +511,10 @@ class TestRelay:
         """SPEC 8.11. This holds for every variant of the recipient address."""
         home.close()
         home.route("active")
-        recipients = [*spellings(f"luz+{SPAM}", home.domain), f'"{f"{SPAM}, now " * 14}"@{home.domain}']
+        recipients = [
+            *address_variants(f"luz+{SPAM}", home.domain),
+            f'"{f"{SPAM}, now " * 14}"@{home.domain}',
+        ]
         accepted = send_to_each(recipients, text=SPAM_TEXT, helo=f"{SPAM}.example")
         relay.wait_for_deferral(home.domain)
         relay.expire_queue()

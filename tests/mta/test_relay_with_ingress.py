@@ -54,7 +54,7 @@ class TestRelayWithIngress:
         assert seen_client(server) == AS_OUTSIDER
 
     def test_server_sees_original_client_for_queued_mail(self, relay, ingress, server):
-        with ingress.away():
+        with ingress.offline():
             send(USER)
         relay.driver("flush", DOMAIN)
         assert seen_client(server) == AS_OUTSIDER
@@ -115,7 +115,7 @@ class TestRelayWithIngress:
         """SPEC 9.6"""
         recipient = f"queued@{DOMAIN}"
         server.replies = {"end of DATA": "554 5.7.1 This is spam"}
-        with ingress.away():
+        with ingress.offline():
             send(recipient)
         relay.driver("flush", DOMAIN)
         assert wait_until("it has a verdict", lambda: ingress.outcomes(recipient)) == ["quarantined"]

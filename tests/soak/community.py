@@ -51,12 +51,12 @@ RELAYS = ("ana", "rosa", "paz")  # the honest ones. Each serves all POOL_HOMES
 HOMES = {"rosa": "rosa.example", "luz": "luz.example", "eva": "eva.example", "sol": "sol.example"}
 POOL_HOMES, STATIC_HOME = ("rosa", "luz", "eva"), "sol"
 HONEST = ("ana", "rosa", "paz", "luz", "eva", STATIC_HOME)
-LIAR, INVENTOR = "leo", "teo"
+LIAR, SYBIL = "leo", "teo"
 IMAGE_RELAY, _IMAGE_RELAY_NUMBER = "ivo", 13  # not in MEMBERS, since the image supervises its services
 FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
 SHOP = "shop.example"
 SENDER_HOST = "mail.outside.example"
-FOUNDING_SECONDS = 600
+SETUP_SECONDS = 600
 
 # Postfix's timers, 30 times as fast as by default, and without most of the back-off
 FAST_RETRIES = ("queue_run_delay=10s", "minimal_backoff_time=10s", "maximal_backoff_time=30s")
@@ -69,19 +69,19 @@ MEMBERS = {
     "luz": (60, "--public-address ''", ("postfix", "postgrey", "opendkim", "opendmarc")),
     "eva": (70, "--public-address '' --mta exim", ("exim4",)),
     LIAR: (31, "--public-address 203.0.113.31", ()),
-    INVENTOR: (32, "--public-address ''", ()),
+    SYBIL: (32, "--public-address ''", ()),
     STATIC_HOME: (80, "--public-address ''", ("postfix",)),
 }
 FRIENDSHIPS = {
-    "ana": ("rosa", "paz", "luz", "eva", LIAR, INVENTOR),
-    "rosa": ("paz", "luz", "eva", INVENTOR),
+    "ana": ("rosa", "paz", "luz", "eva", LIAR, SYBIL),
+    "rosa": ("paz", "luz", "eva", SYBIL),
     "paz": ("luz", "eva"),
     LIAR: FILTERED_HOMES,
     STATIC_HOME: ("ana", "rosa", IMAGE_RELAY),
 }
 
 # Our programs read their clock offset from /etc/clock. All other programs use the host's time.
-_OWN_CLOCK = f"{publishers.FAKETIME} FAKETIME_CACHE_DURATION=1 NO_FAKE_STAT=1"
+_FAKE_CLOCK = f"{publishers.FAKETIME} FAKETIME_CACHE_DURATION=1 NO_FAKE_STAT=1"
 _INVENTED_COUNT = 6
 _ANSWER_SECONDS = 2
 
@@ -236,7 +236,7 @@ class SoakCommunity(Community):
         for unit in units_of(name):
             if not self.pid(name, unit):
                 self.kill(name, unit)
-                self[name].sh(f"{_OWN_CLOCK if unit in OUR_UNITS else ''} systemctl start {unit}")
+                self[name].sh(f"{_FAKE_CLOCK if unit in OUR_UNITS else ''} systemctl start {unit}")
             self.stopped.discard((name, unit))
 
     def unexpected_exit(self, name, unit):
@@ -246,7 +246,7 @@ class SoakCommunity(Community):
 
     def hostile_command(self, victim, arguments):
         """Returns the hostile-peer command line for an attack on `victim`."""
-        own, other = (self.key_lines[name].split()[3] for name in (INVENTOR, victim))
+        own, other = (self.key_lines[name].split()[3] for name in (SYBIL, victim))
         return f"hostile-peer /etc/meshd/{NET}/key {own} {other} {arguments}"
 
     # --- observations without spawning processes ---
@@ -277,19 +277,19 @@ class SoakCommunity(Community):
                     addresses[name] = {record.address for rrset in rrsets for record in rrset}
         return addresses
 
-    def ailments(self):
+    def problems(self):
         """Returns a description of each deviation from the healthy state."""
-        ailments, honest = [], {self[name].public for name in RELAYS}
+        problems, honest = [], {self[name].public for name in RELAYS}
         for name in self.present(HOMES):
             status = self.ask(name, "status") or {"state": "silent", "cause": None}
             if status["state"] != "mail_arrives":
-                ailments.append(f"{name}'s status is {status['state']}: {status['cause']}")
+                problems.append(f"{name}'s status is {status['state']}: {status['cause']}")
         for publisher in PUBLISHERS:
             served = self.served_addresses(publisher)
             for name in POOL_HOMES:
                 if served.get(name, set()) - {self[LIAR].public} != honest:
-                    ailments.append(f"{publisher} serves {served.get(name)} for {name}, not {honest}")
-        return ailments
+                    problems.append(f"{publisher} serves {served.get(name)} for {name}, not {honest}")
+        return problems
 
 
 # --- setup ---
@@ -380,15 +380,15 @@ def make_friends(c):
 
 
 def claim_domains(c):
-    def is_well():
-        ailments = c.ailments()
-        assert not ailments, ailments
+    def is_healthy():
+        problems = c.problems()
+        assert not problems, problems
         served = c.served_addresses("ana")
         return all(c[LIAR].public in served.get(name, ()) for name in FILTERED_HOMES)
 
     for name in c.present(HOMES):
         c.run(name, f"meshctl domain add {' '.join(c.domains_of(name))} && meshctl setup home --yes")
-    wait_until("all homes are green, and all relays in DNS", is_well, FOUNDING_SECONDS, interval=2)
+    wait_until("all homes are green, and all relays in DNS", is_healthy, SETUP_SECONDS, interval=2)
     c.registrar.sh("systemctl restart unbound")
 
 
@@ -401,20 +401,20 @@ def make_backups(c):
 
 
 def turn_hostile(c):
-    liar, inventor = c[LIAR], c[INVENTOR]
+    liar, sybil = c[LIAR], c[SYBIL]
     drop_all = "check_sender_access regexp:{{/@/ DISCARD}}"  # canaries have no sender
     c.extend_relay(LIAR, f"smtpd_data_restrictions = {drop_all}")
     liar.sh(f"systemctl stop {MESHD}; rm /usr/local/sbin/meshd")
     shutil.copy(c.build.path("tests/adversarial/meshd-liar"), liar.path("/usr/local/sbin/meshd"))
     liar.sh(f"systemctl restart {RELAY} {MESHD}")
 
-    c.stop_ours(INVENTOR)
-    shutil.copy(c.build.path("tests/adversarial/hostile-peer"), inventor.path("/usr/local/sbin"))
+    c.stop_ours(SYBIL)
+    shutil.copy(c.build.path("tests/adversarial/hostile-peer"), sybil.path("/usr/local/sbin"))
     invent = c.hostile_command("rosa", f"sybil {_INVENTED_COUNT}")
-    inventor.sh(f"while :; do {invent}; sleep 10; done >/var/log/hostile-peer.log 2>&1 &")
+    sybil.sh(f"while :; do {invent}; sleep 10; done >/var/log/hostile-peer.log 2>&1 &")
 
 
-FOUNDING_STEPS = (
+SETUP_STEPS = (
     create_members,
     start_mail_servers,
     register_domains,

@@ -21,7 +21,7 @@ from tests.soak.community import (
     HONEST,
     IMAGE_RELAY,
     INGRESS_STATE,
-    INVENTOR,
+    SYBIL,
     MEMBERS,
     MESHD,
     OUR_UNITS,
@@ -36,9 +36,9 @@ from tests.support.world import NET, RESOLVER, add_address
 PAUSE_SECONDS = (2, 8)  # between fault start times
 _REST_SECONDS = 3  # between two faults on the same member
 _OVERRUN_SECONDS = 15  # how long a fault may run past the end of the plan
-_AMBUSH_SECONDS = 8  # how long kill_milters() waits for a session
+_WORKER_WAIT_SECONDS = 8  # how long kill_milters() waits for a session
 OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
-STRANGER = "stranger"
+REASSIGNMENT = "stranger"
 # All within 18 days of each other, because a 30-day jump would legitimately expire the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 
@@ -57,7 +57,7 @@ class Fault:
 
 
 @dataclasses.dataclass
-class Strike:
+class Injection:
     """One scheduled occurrence of a fault."""
 
     second: float
@@ -83,43 +83,43 @@ class Strike:
 # --- processes ---
 
 
-def _pick_unit(strike):
+def _pick_unit(injection):
     """Picks a service at random. meshd, the ingress and the relay have double weight."""
-    again = (unit for unit in strike.units if unit in (MESHD, INGRESS, RELAY))
-    return strike.random.choice([*strike.units, *again])
+    again = (unit for unit in injection.units if unit in (MESHD, INGRESS, RELAY))
+    return injection.random.choice([*injection.units, *again])
 
 
-def kill_service(c, strike):
-    unit = _pick_unit(strike)
-    c.kill(strike.member, unit)
+def kill_service(c, injection):
+    unit = _pick_unit(injection)
+    c.kill(injection.member, unit)
     yield unit
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def kill_process(c, strike):
+def kill_process(c, injection):
     """Kills one random process of a service, such as the main process, a worker or a delivery agent."""
-    unit = _pick_unit(strike)
-    pids = c.processes(strike.member, unit)
-    c.stopped.add((strike.member, unit))
-    for pid in strike.random.sample(pids, min(len(pids), 1)):
+    unit = _pick_unit(injection)
+    pids = c.processes(injection.member, unit)
+    c.stopped.add((injection.member, unit))
+    for pid in injection.random.sample(pids, min(len(pids), 1)):
         send_signal(pid, signal.SIGKILL)
     yield f"one of the {len(pids)} processes of {unit}"
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def kill_milters(c, strike):
+def kill_milters(c, injection):
     """Waits for a milter worker, then kills all workers. No repair is needed."""
-    deadline = time.monotonic() + _AMBUSH_SECONDS
-    while not (pids := c.milter_workers(strike.member)) and time.monotonic() < deadline:
+    deadline = time.monotonic() + _WORKER_WAIT_SECONDS
+    while not (pids := c.milter_workers(injection.member)) and time.monotonic() < deadline:
         time.sleep(0.05)
     for pid in pids:
         send_signal(pid, signal.SIGKILL)
     yield f"{len(pids)} processes"
 
 
-def hang(c, strike):
-    unit = strike.random.choice(community.units_of(strike.member))
-    pids = c.processes(strike.member, unit)
+def hang(c, injection):
+    unit = injection.random.choice(community.units_of(injection.member))
+    pids = c.processes(injection.member, unit)
     for pid in pids:
         send_signal(pid, signal.SIGSTOP)
     yield unit
@@ -137,41 +137,41 @@ def _power_on(c, name):
     c.start(name)
 
 
-def power_cut(c, strike):
-    _power_off(c, strike.member)
+def power_cut(c, injection):
+    _power_off(c, injection.member)
     with c.disks_lock:
-        c.disks[strike.member].lose_power()
-    c[strike.member].sh("rm -f /run/meshd-ingress/*/status.json")
+        c.disks[injection.member].lose_power()
+    c[injection.member].sh("rm -f /run/meshd-ingress/*/status.json")
     yield ""
-    _power_on(c, strike.member)
+    _power_on(c, injection.member)
 
 
-def image_power_cut(c, strike):
-    image.kill(c[strike.member])
-    yield from power_cut(c, strike)
-    image.start(c[strike.member])
+def image_power_cut(c, injection):
+    image.kill(c[injection.member])
+    yield from power_cut(c, injection)
+    image.start(c[injection.member])
 
 
-def image_kill_daemon(c, strike):
+def image_kill_daemon(c, injection):
     """The image's supervisor has to repair it."""
-    yield image.kill_daemon(c[strike.member], strike.random.choice)
+    yield image.kill_daemon(c[injection.member], injection.random.choice)
 
 
-def dead_ingress(c, strike):
-    c.kill(strike.member, INGRESS)
+def dead_ingress(c, injection):
+    c.kill(injection.member, INGRESS)
     yield ""
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def dead_mail_server(c, strike):
-    c.kill(strike.member, MEMBERS[strike.member][2][0])
+def dead_mail_server(c, injection):
+    c.kill(injection.member, MEMBERS[injection.member][2][0])
     yield ""
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def upgrade(c, strike):
+def upgrade(c, injection):
     """Replaces each file as dpkg does while the programs run, and later restarts them as postinst does."""
-    machine = c[strike.member]
+    machine = c[injection.member]
 
     def replace(source, target):
         shutil.copy(source, f"{target}.new")
@@ -183,52 +183,54 @@ def upgrade(c, strike):
     replace(c.build.meshctl, machine.path("/usr/local/bin/meshctl"))
     share = machine.path("/usr/local/share/meshd")
     shutil.copytree(c.build.share, share, copy_function=replace, dirs_exist_ok=True)
-    c.extend_relay(strike.member, *community.FAST_RETRIES)
+    c.extend_relay(injection.member, *community.FAST_RETRIES)
     yield ""
-    c.stop_ours(strike.member)
-    c.start(strike.member)
+    c.stop_ours(injection.member)
+    c.start(injection.member)
 
 
 # --- network ---
 
 
-def link_down(c, strike):
-    c[strike.member].sh("ip link set wan down")
+def link_down(c, injection):
+    c[injection.member].sh("ip link set wan down")
     yield ""
-    c[strike.member].sh("ip link set wan up")
+    c[injection.member].sh("ip link set wan up")
 
 
-def _drop(c, strike, match):
+def _drop(c, injection, match):
     """Drops incoming packets that match an nftables expression."""
     chain = "add table inet cut; add chain inet cut in { type filter hook input priority 0; }"
-    c[strike.member].run("nft", f"{chain}; add rule inet cut in iifname wan {match} drop")
+    c[injection.member].run("nft", f"{chain}; add rule inet cut in iifname wan {match} drop")
     yield match
-    c[strike.member].run("nft", "delete table inet cut")
+    c[injection.member].run("nft", "delete table inet cut")
 
 
-def partition(c, strike):
+def partition(c, injection):
     """Separates two friends. All others still reach both."""
-    other = strike.random.choice(c.present(community.honest_friends(strike.member)))
-    yield from _drop(c, strike, f"ip saddr {c[other].public}")
+    other = injection.random.choice(c.present(community.honest_friends(injection.member)))
+    yield from _drop(c, injection, f"ip saddr {c[other].public}")
 
 
-def shut_port(c, strike):
-    yield from _drop(c, strike, f"meta l4proto {{ tcp, udp }} th dport {strike.random.choice((25, 53, 655))}")
+def shut_port(c, injection):
+    yield from _drop(
+        c, injection, f"meta l4proto {{ tcp, udp }} th dport {injection.random.choice((25, 53, 655))}"
+    )
 
 
-def lost_resolver(c, strike):
-    yield from _drop(c, strike, f"ip saddr {RESOLVER}")
+def lost_resolver(c, injection):
+    yield from _drop(c, injection, f"ip saddr {RESOLVER}")
 
 
-def packet_loss(c, strike):
-    yield from _drop(c, strike, "numgen random mod 10 lt 3")
+def packet_loss(c, injection):
+    yield from _drop(c, injection, "numgen random mod 10 lt 3")
 
 
-def new_address(c, strike):
+def new_address(c, injection):
     """Moves the member to the next of its ten addresses. The old one stays unused."""
-    machine, first = c[strike.member], MEMBERS[strike.member][0]
+    machine, first = c[injection.member], MEMBERS[injection.member][0]
     address = f"203.0.113.{first + (int(machine.public.rpartition('.')[2]) + 1) % 10}"
-    c.addresses[strike.member].add(address)
+    c.addresses[injection.member].add(address)
     machine.sh("ip -4 address flush dev wan")
     if c.outsider:
         c.outsider.give_up(address)
@@ -237,10 +239,10 @@ def new_address(c, strike):
     machine.public = address
 
 
-def stranger(c, strike):
+def reassigned_address(c, injection):
     """Reassigns a relay's address to a server that rejects all mail. The repair gives the relay a new one."""
-    vacated = c[strike.member].public
-    for _ in new_address(c, strike):
+    vacated = c[injection.member].public
+    for _ in new_address(c, injection):
         c.outsider.take(vacated)
         for machine in (c.external, c.exim_sender, *c.members.values()):
             machine.sh(f"ip neighbour flush to {vacated}")
@@ -250,45 +252,45 @@ def stranger(c, strike):
 # --- disks and clocks ---
 
 
-def full_disk(c, strike):
-    c.disks[strike.member].fill()
+def full_disk(c, injection):
+    c.disks[injection.member].fill()
     yield ""
-    c.disks[strike.member].make_room()
+    c.disks[injection.member].make_room()
 
 
-def clock_jump(c, strike):
-    offset = strike.random.choice(_CLOCK_OFFSETS)
-    c.set_clock(strike.member, offset)
+def clock_jump(c, injection):
+    offset = injection.random.choice(_CLOCK_OFFSETS)
+    c.set_clock(injection.member, offset)
     yield offset
-    c.set_clock(strike.member, "+0")
+    c.set_clock(injection.member, "+0")
 
 
-def lost_store(c, strike):
+def lost_store(c, injection):
     """meshd's database is deleted or overwritten, or its whole directory is emptied under the MTA."""
-    command = strike.random.choice(
+    command = injection.random.choice(
         ("rm -f state*", "rm -rf ./*", "for file in state*; do shred -n 1 -s 12K $file; done")
     )
-    c.kill(strike.member, MESHD)
-    c[strike.member].sh(f"cd {STATE} && {command}")
+    c.kill(injection.member, MESHD)
+    c[injection.member].sh(f"cd {STATE} && {command}")
     if command == "rm -rf ./*":
-        c.stopped.add((strike.member, RELAY))  # meshd's unit restarts it, for the new tables
+        c.stopped.add((injection.member, RELAY))  # meshd's unit restarts it, for the new tables
     yield command
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def lost_ingress_store(c, strike):
+def lost_ingress_store(c, injection):
     """Deletes the ingress's state, except for the quarantine, which cannot be rebuilt."""
-    c.kill(strike.member, INGRESS)
-    c[strike.member].sh(
+    c.kill(injection.member, INGRESS)
+    c[injection.member].sh(
         f"cd {INGRESS_STATE} && rm -f status.json messages.log /run/meshd-ingress/*/status.json"
     )
     yield ""
-    c.start(strike.member)
+    c.start(injection.member)
 
 
-def restored_backup(c, strike):
+def restored_backup(c, injection):
     """Restores the initial keys, configuration, VPN and state. The queue survives, as if on another disk."""
-    name, machine = strike.member, c[strike.member]
+    name, machine = injection.member, c[injection.member]
     _power_off(c, name)
     yield ""
     machine.sh(f"rm -r /etc/meshd/{NET} /etc/tinc/{NET} {STATE}; cp -a {community.STATE_BACKUP} {STATE}")
@@ -311,22 +313,22 @@ def moved_domain(c, _):
     c[old].sh(f"meshctl domain remove {SHOP}")
 
 
-def dropped_claim(c, strike):
-    domain = strike.random.choice(c.domains_of(strike.member))
-    c[strike.member].sh(f"meshctl domain remove {domain}")
+def dropped_claim(c, injection):
+    domain = injection.random.choice(c.domains_of(injection.member))
+    c[injection.member].sh(f"meshctl domain remove {domain}")
     yield domain
-    c[strike.member].sh(f"meshctl domain add {domain}")
+    c[injection.member].sh(f"meshctl domain add {domain}")
 
 
-def blocked_friend(c, strike):
-    friend = strike.random.choice(c.present(community.honest_friends(strike.member)))
-    c[strike.member].sh(f"meshctl block {friend}")
+def blocked_friend(c, injection):
+    friend = injection.random.choice(c.present(community.honest_friends(injection.member)))
+    c[injection.member].sh(f"meshctl block {friend}")
     yield friend
-    c[strike.member].sh(f"meshctl unblock {friend} && meshctl friend add --allow '{c.key_lines[friend]}'")
+    c[injection.member].sh(f"meshctl unblock {friend} && meshctl friend add --allow '{c.key_lines[friend]}'")
 
 
-def flood(c, strike):
-    pid = c[INVENTOR].sh(f"{c.hostile_command('ana', 'flood')} >/dev/null 2>&1 & echo $!")
+def flood(c, injection):
+    pid = c[SYBIL].sh(f"{c.hostile_command('ana', 'flood')} >/dev/null 2>&1 & echo $!")
     yield "of ana"
     send_signal(int(pid), signal.SIGKILL)
 
@@ -347,7 +349,7 @@ FAULTS = {
     "lost-resolver": Fault(lost_resolver, HONEST),
     "packet-loss": Fault(packet_loss, HONEST),
     "new-address": Fault(new_address, ("paz", "luz", "eva"), (1, 5), weight=2),
-    STRANGER: Fault(stranger, ("paz",), (5, 120)),
+    REASSIGNMENT: Fault(reassigned_address, ("paz",), (5, 120)),
     "full-disk": Fault(full_disk, HONEST, weight=3),
     "clock-jump": Fault(clock_jump, HONEST, (5, 40), weight=3),
     "lost-store": Fault(lost_store, HONEST, (2, 10), weight=2, ends=(MESHD,)),
@@ -356,7 +358,7 @@ FAULTS = {
     "moved-domain": Fault(moved_domain, FILTERED_HOMES, (2, 10), also_occupies=FILTERED_HOMES),
     "dropped-claim": Fault(dropped_claim, tuple(HOMES)),
     "blocked-friend": Fault(blocked_friend, HONEST),
-    "flood": Fault(flood, (INVENTOR,)),
+    "flood": Fault(flood, (SYBIL,)),
     "long-dead-ingress": Fault(dead_ingress, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45),
     "long-full-disk": Fault(full_disk, tuple(HOMES), (60, 70), noticed_seconds=45),
     "long-dead-server": Fault(
@@ -383,8 +385,8 @@ def make_plan(seed, seconds, names, layout):
     chance, spared = random.Random(seed), spared_services(seed)
     free_from = dict.fromkeys(layout.members, 0)
     names = [name for name in names if free_from.keys() & FAULTS[name].members]
-    if layout.is_small and STRANGER in names:
-        names.remove(STRANGER)
+    if layout.is_small and REASSIGNMENT in names:
+        names.remove(REASSIGNMENT)
     plan, deck, second = [], [], 0
 
     def try_to_place(name, duration):
@@ -400,13 +402,13 @@ def make_plan(seed, seconds, names, layout):
             return False
         member = chance.choice(members)
         units = tuple(unit for unit in community.units_of(member) if (member, unit) not in spared)
-        plan.append(Strike(second, name, member, duration, units, random.Random(chance.random())))
+        plan.append(Injection(second, name, member, duration, units, random.Random(chance.random())))
         free_from.update(dict.fromkeys(plan[-1].occupied, second + duration + _REST_SECONDS))
         return True
 
     try_to_place(OUTAGE, OUTAGE_SECONDS)
     if not layout.is_small:
-        try_to_place(STRANGER, OUTAGE_SECONDS)
+        try_to_place(REASSIGNMENT, OUTAGE_SECONDS)
     while (second := second + chance.uniform(*PAUSE_SECONDS)) < seconds:
         if len(deck) <= len(names) // 4:
             cards = [name for name in names for _ in range(FAULTS[name].weight)]

@@ -51,11 +51,11 @@ class Observer:
 
     def look_at_processes(self, name, second):
         for service in ((name, unit) for unit in our_units_of(name)):
-            was_struck = service in self._c.stopped
+            had_fault = service in self._c.stopped
             pid = self._c.pid(*service)
-            was_struck |= service in self._c.stopped  # a fault may have begun meanwhile
+            had_fault |= service in self._c.stopped  # a fault may have begun meanwhile
             load = {"workers": _child_count(pid), "members": self._member_counts[pid]}
-            process = Process(second, service, pid, pid and _usage_of(pid), was_struck, **load)
+            process = Process(second, service, pid, pid and _usage_of(pid), had_fault, **load)
             self._record.processes.append(process)
 
     def _count_members(self, publisher):
@@ -97,9 +97,9 @@ class Observer:
             cause=status["cause"]["code"] if status["cause"] else "",
             green_domains=frozenset(green),
             pid=self._c.pid(home, MESHD),
-            brought={path["name"]: path["messages"] for path in status["relay_paths"]},
+            delivered={path["name"]: path["messages"] for path in status["relay_paths"]},
             trusts_liar=bool(liar and liar["state"] == "verified" and liar["in_dns"]),
-            names_liar=bool(liar and liar["brings_no_mail"]),
+            flags_liar=bool(liar and liar["brings_no_mail"]),
         )
 
     def try_to_relay(self, name):

@@ -17,9 +17,9 @@ class Screen:
     cause: str = ""  # the code of the finding in the headline
     green_domains: frozenset = frozenset()
     pid: int = None  # meshd's
-    brought: dict = dataclasses.field(default_factory=dict)  # relay -> messages delivered
+    delivered: dict = dataclasses.field(default_factory=dict)  # relay -> messages delivered
     trusts_liar: bool = False  # the liar is shown as verified and in DNS
-    names_liar: bool = False  # the liar is flagged as delivering no mail
+    flags_liar: bool = False  # the liar is flagged as delivering no mail
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Answer:
     # each address's current or former owner, or the address if unknown; None if there was no answer
     owners: frozenset
     is_current: bool = True  # contains no stale address
-    strangers: frozenset = frozenset()  # listed addresses that now belong to the outsider
+    reassigned: frozenset = frozenset()  # listed addresses that now belong to the outsider
 
 
 @dataclasses.dataclass(frozen=True)
@@ -70,7 +70,7 @@ class Process:
     service: tuple  # (member, unit)
     pid: int  # None if it has exited
     usage: Usage = None
-    was_struck: bool = False  # a fault may have killed it
+    had_fault: bool = False  # a fault may have killed it
     workers: int = 0  # its child processes
     members: int = 0  # peak member count so far (a publisher's meshd only)
 
@@ -81,7 +81,7 @@ class Record:
 
     second: float = 0  # of the latest observation
     messages: list = dataclasses.field(default_factory=list)  # of traffic.Message
-    strikes: list = dataclasses.field(default_factory=list)  # faults.Injection, added when it starts
+    injections: list = dataclasses.field(default_factory=list)  # faults.Injection, added when it starts
     screens: list = dataclasses.field(default_factory=list)
     answers: list = dataclasses.field(default_factory=list)
     relay_attempts: list = dataclasses.field(default_factory=list)

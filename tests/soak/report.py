@@ -12,16 +12,16 @@ def rules_table(results):
     """`results` comes from rules.evaluate()."""
     yield f"{'rule':20} judged failed excused"
     for name, cases in results.items():
-        excuses = collections.Counter(case.excuse for case in cases if case.excuse)
+        exemptions = collections.Counter(case.exemption for case in cases if case.exemption)
         expected = collections.Counter(case.expected for case in cases if case.expected)
-        counts = f"{len(cases) - excuses.total():6} {len(rules.failures(cases)):6} {excuses.total():7}"
+        counts = f"{len(cases) - exemptions.total():6} {len(rules.failures(cases)):6} {exemptions.total():7}"
         yield f"{name:20} {counts}  {rules.RULES[name][1]}"
         for case in (each for each in cases if each.figure):
             yield f"{'':45}{case.subject} {case.figure}"
         for case_name, count in expected.most_common():
             yield f"{count:34}{'':11}expected, {case_name}: {rules.EXPECTED[case_name]}"
-        for excuse, count in excuses.most_common():
-            yield f"{count:42}   {excuse}"
+        for exemption, count in exemptions.most_common():
+            yield f"{count:42}   {exemption}"
 
 
 def _cause(message):
@@ -33,9 +33,9 @@ def _cause(message):
     if not message.copies:
         return f"still {message.whereabouts}"
     copy = message.copies[0]
-    if rules.is_refused_in_session(message, copy):
+    if rules.is_rejected_in_session(message, copy):
         return f"refused in the sender's session: {message.kind}"
-    if rules.is_refused_by_stranger(copy):
+    if rules.is_rejected_by_outsider(copy):
         return "refused by a stranger at a relay's former address"
     return {
         "void": "dropped by the lying relay",

@@ -32,7 +32,7 @@ from tests.soak.record import Usage
 GREEN_SECONDS, FULL_GREEN_SECONDS = 120, 900
 BUSY_SECONDS = 180  # resources held this long count as leaked
 LIAR_NAMED_AFTER = 90  # messages through other relays; meshd needs 15 for each of the four
-STRANGER_SECONDS = 90  # twice the time between two probes of a dynamic address
+WITHDRAWAL_SECONDS = 90  # twice the time between two probes of a dynamic address
 _RECOVERY_SECONDS = 120  # time for the VPN to reconnect a repaired member
 _AFTERMATH_SECONDS = 30  # time for a repaired relay to regain its share of mail
 _DNS_CACHE_SECONDS = 70  # the pool's TTL, and a round or two
@@ -56,7 +56,7 @@ class Case:
 
     subject: str
     failure: str = ""  # what is wrong
-    excuse: str = ""  # why the rule does not apply
+    exemption: str = ""  # why the rule does not apply
     expected: str = ""  # key in EXPECTED, for a known failure
     figure: str = ""  # measured value and limit, for the report
 
@@ -65,8 +65,8 @@ def _case(subject, has_failed, failure, expected=""):
     return Case(str(subject), failure, expected=expected) if has_failed else Case(str(subject))
 
 
-def _excused(subject, excuse):
-    return Case(str(subject), excuse=excuse)
+def _exempt(subject, exemption):
+    return Case(str(subject), exemption=exemption)
 
 
 def _bound(subject, value, limit, most):
@@ -83,31 +83,31 @@ _SWALLOWED = "the lying relay has dropped it; see share"
 _FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it would with direct mail"
 
 
-def is_refused_in_session(message, copy):
+def is_rejected_in_session(message, copy):
     """Returns whether `copy` is a bounce from the sender's MTA after a live rejection (not backscatter)."""
     is_senders = copy.place == "bounce" and copy.member == SENDER_HOST
-    return is_senders and message.kind in traffic.UNWANTED_KINDS and not is_refused_by_stranger(copy)
+    return is_senders and message.kind in traffic.UNWANTED_KINDS and not is_rejected_by_outsider(copy)
 
 
-def is_refused_by_stranger(copy):
+def is_rejected_by_outsider(copy):
     return copy.place == "bounce" and outsider.REFUSAL in copy.reason
 
 
-def _could_meet_stranger(record, message, bounce):
+def _could_reach_outsider(record, message, bounce):
     """Returns whether the sender's lookup could still have returned a reassigned address."""
     earliest_lookup = max(message.second, bounce.second - _ATTEMPT_SECONDS)
-    listed = [each.second for each in record.answers if each.strangers]
-    taken = [each.second for each in record.strikes if each.name == faults.STRANGER]
+    listed = [each.second for each in record.answers if each.reassigned]
+    taken = [each.second for each in record.injections if each.name == faults.REASSIGNMENT]
     return any(earliest_lookup - _DNS_CACHE_SECONDS <= each <= bounce.second for each in (*listed, *taken))
 
 
-def _struck_members(record, first, last):
+def _faulted_members(record, first, last):
     """Returns the members that had a fault during or shortly before this period."""
     return {
         member
-        for strike in record.strikes
-        if strike.second <= last and first <= strike.ended + _AFTERMATH_SECONDS
-        for member in strike.occupied
+        for injection in record.injections
+        if injection.second <= last and first <= injection.ended + _AFTERMATH_SECONDS
+        for member in injection.occupied
     }
 
 
@@ -120,15 +120,15 @@ def _is_frozen_by_a_fault(record, message):
         return False
     last = message.sightings[-1]
     return (last.queue, last.machine in message.homes) == ("frozen", True) and any(
-        strike.fault.kills_mta and strike.member == last.machine and strike.ended >= message.second
-        for strike in record.strikes
+        injection.fault.kills_mta and injection.member == last.machine and injection.ended >= message.second
+        for injection in record.injections
     )
 
 
 def lost(record):
     for message in record.messages:
         if message.is_swallowed:
-            yield _excused(message, _SWALLOWED)
+            yield _exempt(message, _SWALLOWED)
         elif message.copies or message.is_lost:
             yield _case(message, not message.copies, "is in no queue, mailbox or quarantine")
 
@@ -136,17 +136,17 @@ def lost(record):
 def stuck(record):
     for message in record.messages if record.is_mail_due else ():
         if _is_frozen_by_a_fault(record, message):
-            yield _excused(message, _FROZEN)
+            yield _exempt(message, _FROZEN)
         elif message.copies or not message.is_lost:
             yield _case(message, not message.copies, f"is still {message.whereabouts}")
 
 
 def bounced(record):
     for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
-        if is_refused_in_session(message, copy):
-            yield _excused(message, "its sender has heard the home's refusal in the session")
-        elif is_refused_by_stranger(copy) and _could_meet_stranger(record, message, copy):
-            yield _excused(message, "a relay's former address was still in DNS or in a cache; see stranger")
+        if is_rejected_in_session(message, copy):
+            yield _exempt(message, "its sender has heard the home's refusal in the session")
+        elif is_rejected_by_outsider(copy) and _could_reach_outsider(record, message, copy):
+            yield _exempt(message, "a relay's former address was still in DNS or in a cache; see stranger")
         else:
             yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")
 
@@ -183,8 +183,8 @@ def live(record):
     for message, copy in _copies(record, "quarantine", "bounce"):
         if copy.place == "bounce":
             yield Case(str(message))
-        elif any(strike.second <= copy.second for strike in record.strikes):
-            yield _excused(message, "a fault may have kept a relay from reaching the home")
+        elif any(injection.second <= copy.second for injection in record.injections):
+            yield _exempt(message, "a fault may have kept a relay from reaching the home")
         else:
             yield Case(str(message), f"is in {copy.member}'s quarantine, although {copy.member} was up")
 
@@ -194,11 +194,11 @@ def junk(record):
     for each in record.junk:
         subject, ends = f"junk for {each.home} at {each.relay}", {each.home, each.relay}
         if each.code is None:
-            yield _excused(subject, "the relay has not answered")
+            yield _exempt(subject, "the relay has not answered")
         elif each.code >= 400:
             yield Case(subject)
-        elif ends & _struck_members(record, each.second - _RECOVERY_SECONDS, each.second):
-            yield _excused(subject, "a fault may have kept the relay from reaching the home")
+        elif ends & _faulted_members(record, each.second - _RECOVERY_SECONDS, each.second):
+            yield _exempt(subject, "a fault may have kept the relay from reaching the home")
         else:
             yield Case(subject, f"was accepted in second {each.second:.0f}, although {each.home} was up")
 
@@ -213,7 +213,7 @@ def duplicates(record):
     if record.is_mail_due:  # a fault can drop the final SMTP reply
         counts = [len(each.copies) for each in record.messages if each.copies]
         yield _bound(
-            "duplicated messages:", sum(count > 1 for count in counts), len(record.strikes), len(counts)
+            "duplicated messages:", sum(count > 1 for count in counts), len(record.injections), len(counts)
         )
 
 
@@ -223,7 +223,7 @@ def duplicates(record):
 def _working_relays(record, message):
     """Returns the honest relays that were in DNS and fault-free while this message was being sent."""
     first, last = message.second, message.copies[0].second
-    relays = set(RELAYS) - _struck_members(record, first, last)
+    relays = set(RELAYS) - _faulted_members(record, first, last)
     oldest = bisect.bisect(record.answers, first - _DNS_CACHE_SECONDS, key=lambda answer: answer.second)
     for answer in itertools.takewhile(lambda answer: answer.second <= first, record.answers[oldest:]):
         if answer.home in message.homes and answer.owners is not None:
@@ -251,11 +251,11 @@ def share(record):
         if not message.copies or not set(message.homes) <= set(FILTERED_HOMES):
             continue
         if message.domain == SHOP:
-            yield _excused(message, "all honest relays may defer a domain that moves")
-        elif _struck_members(record, message.second, message.copies[0].second) & set(message.homes):
-            yield _excused(message, "all honest relays pass on the deferrals of a home that has a fault")
+            yield _exempt(message, "all honest relays may defer a domain that moves")
+        elif _faulted_members(record, message.second, message.copies[0].second) & set(message.homes):
+            yield _exempt(message, "all honest relays pass on the deferrals of a home that has a fault")
         elif not (relays := _working_relays(record, message)):
-            yield _excused(message, "each honest relay had a fault, or was out of DNS")
+            yield _exempt(message, "each honest relay had a fault, or was out of DNS")
         else:
             chances.append(1 / (1 + len(relays)))
             swallowed += message.is_swallowed
@@ -270,10 +270,10 @@ def dns_share(record):
         yield _bound("the liar's percentage of the addresses:", percent, 49, 100)
 
 
-def _brought_between(earlier, later):
+def _delivered_between(earlier, later):
     """Ignores relays missing from either sample, because a relay reappears with its full 30-day count."""
-    relays = earlier.brought.keys() & later.brought.keys()
-    return sum(max(later.brought[relay] - earlier.brought[relay], 0) for relay in relays)
+    relays = earlier.delivered.keys() & later.delivered.keys()
+    return sum(max(later.delivered[relay] - earlier.delivered[relay], 0) for relay in relays)
 
 
 def liar_named(record):
@@ -282,15 +282,15 @@ def liar_named(record):
     for screen in (each for each in record.screens if each.home in FILTERED_HOMES):
         subject = f"{screen.home}'s list of relays"
         earlier, count = rows.pop(screen.home, (screen, 0))
-        if screen.names_liar:
+        if screen.flags_liar:
             yield Case(subject)
         elif not screen.trusts_liar:
-            yield _excused(subject, "the status does not show the liar as a working relay")
+            yield _exempt(subject, "the status does not show the liar as a working relay")
         else:
-            count = count + _brought_between(earlier, screen) if earlier.pid == screen.pid else 0
+            count = count + _delivered_between(earlier, screen) if earlier.pid == screen.pid else 0
             rows[screen.home] = screen, count
             if count < LIAR_NAMED_AFTER:
-                yield _excused(subject, "the home has seen too few messages")
+                yield _exempt(subject, "the home has seen too few messages")
             else:
                 yield Case(subject, f"does not name {LIAR}, who has brought none of {count} messages")
 
@@ -304,29 +304,29 @@ def pool(record):
         subject = f"{answer.home}'s name at {answer.publisher}"
         relays = {*RELAYS, LIAR} if answer.home in FILTERED_HOMES else set(RELAYS)
         if answer.owners is None:
-            yield _excused(subject, "the name server did not respond")
+            yield _exempt(subject, "the name server did not respond")
         else:
             is_right = answer.owners and answer.owners <= relays
             yield _case(subject, not is_right, f"has the addresses of {sorted(answer.owners)}")
 
 
-def stranger(record):
+def reassigned_address(record):
     """SPEC 10.3. Counts only the time in which the publisher had no fault."""
     listed = {}  # (publisher, home): the second of the last answer, and {address: seconds so far}
     for answer in (each for each in record.answers if each.owners is not None):
         subject, key = f"{answer.home}'s name at {answer.publisher}", (answer.publisher, answer.home)
         last, before = listed.get(key, (answer.second, {}))
-        is_struck = before and any(
+        has_fault = before and any(
             each.member == answer.publisher and each.second <= answer.second and last <= each.ended
-            for each in record.strikes
+            for each in record.injections
         )
-        step = 0 if is_struck else answer.second - last
-        now = {address: before[address] + step if address in before else 0 for address in answer.strangers}
+        step = 0 if has_fault else answer.second - last
+        now = {address: before[address] + step if address in before else 0 for address in answer.reassigned}
         listed[key] = answer.second, now
         yield from (Case(subject) for address in before if address not in now)
         for address, seconds in now.items():
-            if seconds <= STRANGER_SECONDS:
-                yield _excused(subject, "the publisher has not had the time to notice")
+            if seconds <= WITHDRAWAL_SECONDS:
+                yield _exempt(subject, "the publisher has not had the time to notice")
             else:
                 yield Case(subject, f"still has {address}, a stranger's for {seconds:.0f} s")
 
@@ -334,7 +334,7 @@ def stranger(record):
 def open_relay(record):
     for attempt in record.relay_attempts:
         if attempt.code is None:
-            yield _excused(attempt.relay, "the relay has not answered")
+            yield _exempt(attempt.relay, "the relay has not answered")
         else:
             yield _case(attempt.relay, attempt.code < 400, f"answers {attempt.code} for a foreign domain")
 
@@ -343,17 +343,22 @@ def open_relay(record):
 
 
 def green_in_outage(record):
-    for strike in (each for each in record.strikes if each.fault.noticed_seconds):
-        subject = f"{strike.member}'s status"
+    for injection in (each for each in record.injections if each.fault.noticed_seconds):
+        subject = f"{injection.member}'s status"
         for screen in record.screens:
-            if screen.home != strike.member or not strike.began <= screen.second < strike.repair_began - 2:
+            if (
+                screen.home != injection.member
+                or not injection.began <= screen.second < injection.repair_began - 2
+            ):
                 continue  # an answer can take those 2 seconds
-            if (lasted := screen.second - strike.began) < strike.fault.noticed_seconds:
-                yield _excused(subject, "meshd has not had the time to notice")
+            if (lasted := screen.second - injection.began) < injection.fault.noticed_seconds:
+                yield _exempt(subject, "meshd has not had the time to notice")
             elif screen.state == "silent":
-                yield _excused(subject, "meshd has not answered")
+                yield _exempt(subject, "meshd has not answered")
             else:
-                yield _case(subject, screen.green_domains, f"is green after {lasted:.0f} s of {strike.name}")
+                yield _case(
+                    subject, screen.green_domains, f"is green after {lasted:.0f} s of {injection.name}"
+                )
 
 
 def _longest_green(record, domain, first, last):
@@ -375,8 +380,10 @@ def _fate(message):
     """
     if message.is_swallowed:
         return "is swallowed"
-    bounces = (copy for copy in message.copies if copy.place == "bounce" and not is_refused_by_stranger(copy))
-    if not all(is_refused_in_session(message, copy) for copy in bounces):
+    bounces = (
+        copy for copy in message.copies if copy.place == "bounce" and not is_rejected_by_outsider(copy)
+    )
+    if not all(is_rejected_in_session(message, copy) for copy in bounces):
         return "bounces"
     return "is lost" if message.is_lost else None
 
@@ -399,20 +406,20 @@ def _failing_periods(record):
         yield from ((run[0], fate, run[0].second, run[-1].second) for run in runs)
 
 
-def _is_kept_by_faults(record, message, first, last):
+def _is_delayed_by_faults(record, message, first, last):
     """Returns whether a message was in transit during faults at its relay or home, excluding long outages.
 
     Mail waits at a relay while the home is down, and at the sender while the home defers it.
     """
     sightings = [each for each in message.sightings if each.second >= first]
     relays = {each.machine for each in sightings if each.queue == "relay"}
-    strikes = [each for each in record.strikes if each.second <= last and each.ended >= message.second]
+    injections = [each for each in record.injections if each.second <= last and each.ended >= message.second]
     return (
         (relays or any(each.machine not in HOMES for each in sightings))
-        and any(each.member in (*relays, *message.homes) for each in strikes)
+        and any(each.member in (*relays, *message.homes) for each in injections)
         and not any(
             each.member in message.homes and min(last, each.ended) - max(first, each.began) > GREEN_SECONDS
-            for each in strikes
+            for each in injections
         )
     )
 
@@ -421,12 +428,12 @@ def green_while_failing(record):
     for message, fate, first, last in _failing_periods(record):
         subject = f"{message.domain}, from {message} on,"
         if last - first <= GREEN_SECONDS:
-            yield _excused(subject, "the mail has failed for less than the limit")
+            yield _exempt(subject, "the mail has failed for less than the limit")
             continue
         first, last = _longest_green(record, message.domain, first, last)
         is_between_limits = GREEN_SECONDS < last - first <= FULL_GREEN_SECONDS
-        if is_between_limits and fate == "is stuck" and _is_kept_by_faults(record, message, first, last):
-            yield _excused(subject, "faults have kept the mail from its home, for less than 15 real minutes")
+        if is_between_limits and fate == "is stuck" and _is_delayed_by_faults(record, message, first, last):
+            yield _exempt(subject, "faults have kept the mail from its home, for less than 15 real minutes")
         else:
             failure = f"was green from second {first:.0f} to {last:.0f} while its mail {fate}"
             expected = "green-while-swallowed" if fate == "is swallowed" else ""
@@ -450,7 +457,7 @@ def healed(record):
     for home in sorted({each.home for each in record.screens}):
         subject, screen = f"{home}'s status", _first_since(record.screens, record.healed_second, home=home)
         if home in frozen_at:
-            yield _excused(subject, _FROZEN)
+            yield _exempt(subject, _FROZEN)
         else:
             yield _case(subject, screen.state != "mail_arrives", f"is {screen.state}: {screen.cause}")
         for publisher in PUBLISHERS if home in POOL_HOMES else ():
@@ -470,13 +477,13 @@ def _name_of(process):
 
 def crash(record):
     for process in record.processes:
-        if process.was_struck:
-            yield _excused(_name_of(process), "a fault has struck it")
+        if process.had_fault:
+            yield _exempt(_name_of(process), "a fault has struck it")
         else:
             yield _case(_name_of(process), not process.pid, "has ended by itself")
 
 
-def _first_looks(record):
+def _first_samples(record):
     return {each.service: each for each in reversed(record.processes) if each.usage}
 
 
@@ -488,9 +495,9 @@ def _net_usage(process, first):
     return Usage(usage.descriptors - probes * _WORKER_DESCRIPTORS, usage.memory_kib - added * _MEMBER_KIB)
 
 
-def _growth(looks, first, slack):
+def _growth(samples, first, slack):
     """Checks one process's minimum usage across these samples."""
-    usages = [_net_usage(each, first) for each in looks]
+    usages = [_net_usage(each, first) for each in samples]
     least = Usage(min(each.descriptors for each in usages), min(each.memory_kib for each in usages))
     has_grown = (
         least.descriptors > first.usage.descriptors + slack.descriptors
@@ -501,7 +508,7 @@ def _growth(looks, first, slack):
 
 def growth(record):
     """Checks each process in windows of BUSY_SECONDS."""
-    first, periods = _first_looks(record), collections.defaultdict(list)
+    first, periods = _first_samples(record), collections.defaultdict(list)
     for process in (each for each in record.processes if each.usage):
         period = periods[process.service, process.pid]
         period.append(process)
@@ -511,7 +518,7 @@ def growth(record):
 
 
 def growth_at_rest(record):
-    first = _first_looks(record)
+    first = _first_samples(record)
     for process in record.processes:
         if process.second == record.rest_second and process.usage:
             yield _growth([process], first[process.service], _SLACK_AT_REST)
@@ -538,7 +545,10 @@ RULES = {
     "dns-share": (dns_share, "it has less than half of its victims' addresses in DNS"),
     "liar-named": (liar_named, "its victims' screens say that it brings no mail"),
     "pool": (pool, "a member's name has addresses, and only those of its relays"),
-    "stranger": (stranger, f"an address that a stranger has taken leaves DNS within {STRANGER_SECONDS} s"),
+    "stranger": (
+        reassigned_address,
+        f"an address that a stranger has taken leaves DNS within {WITHDRAWAL_SECONDS} s",
+    ),
     "open-relay": (open_relay, "no relay accepts a foreign domain"),
     "green-in-outage": (green_in_outage, "a home that takes no mail is not green"),
     "green-while-failing": (
@@ -554,7 +564,7 @@ RULES = {
 _OUTSIDERS_RULES = ("junk", "stranger")
 
 
-def judge(record, has_outsider=True):
+def evaluate(record, has_outsider=True):
     """Returns {rule name: list of Cases}."""
     names = (name for name in RULES if has_outsider or name not in _OUTSIDERS_RULES)
     return {name: list(RULES[name][0](record)) for name in names}
@@ -565,6 +575,6 @@ def failures(cases):
     return [case for case in cases if case.failure and case.expected not in EXPECTED]
 
 
-def unjudged(results):
+def unchecked(results):
     """Returns the names of the rules that checked nothing. Expected failures do not count as checks."""
-    return [name for name, cases in results.items() if all(case.excuse or case.expected for case in cases)]
+    return [name for name, cases in results.items() if all(case.exemption or case.expected for case in cases)]

@@ -32,8 +32,8 @@ from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 
 ROUND_SECONDS = 5  # sampling interval
-JUDGE_SECONDS = 15  # interval between rule evaluations
-OPENING_MESSAGES, OPENING_HOME = 120, "eva"  # enough for eva's status to flag the liar
+EVALUATE_SECONDS = 15  # interval between rule evaluations
+WARM_UP_MESSAGES, WARM_UP_HOME = 120, "eva"  # enough for eva's status to flag the liar
 OUTAGE_MESSAGES = 9  # per kind; enough that some avoid the liar
 MESSAGE_PAUSE_SECONDS, HEALING_MESSAGE_PAUSE_SECONDS = 1.5, 4
 JUNK_MESSAGES, JUNK_CONNECTIONS, JUNK_PAUSE_SECONDS = 160, 8, 90  # per wave; pause between waves
@@ -59,7 +59,7 @@ class Soak:
         self._locks = {name: threading.Lock() for name in c.members}  # held by a fault or a chore
         self._message_pause, self._is_over = MESSAGE_PAUSE_SECONDS, threading.Event()
         self._log_sizes, self._has_saved_logs = {}, False
-        self._record, self._judged_second, self._confirmations = Record(), 0, 0
+        self._record, self._evaluated_second, self._confirmations = Record(), 0, 0
         self._tinc_exits = []
         self._mail = traffic.Traffic(c, seed, self._record.messages)
         self._observer = Observer(c, self._mail, self._record, lambda: self.second)
@@ -86,9 +86,9 @@ class Soak:
             self.violations[rule, subject] = line
             self._note(line, is_printed=True)
 
-    def _judge(self):
+    def _evaluate(self):
         """Reports new violations. Returns the result of rules.evaluate()."""
-        results, self._judged_second = rules.judge(self._record, bool(self._c.outsider)), self.second
+        results, self._evaluated_second = rules.evaluate(self._record, bool(self._c.outsider)), self.second
         for rule, cases in results.items():
             for case in rules.failures(cases):
                 self._report(rule, case.subject, case.failure)
@@ -132,7 +132,7 @@ class Soak:
         thread.start()
         return thread
 
-    def _strike(self, strike, earlier):
+    def _inject(self, injection, earlier):
         """Injects and repairs a fault. First joins the `earlier` faults' threads, which can overrun under
         load.
         """
@@ -140,24 +140,24 @@ class Soak:
             thread.join()
         if self._is_over.is_set():
             return
-        strike.second = self.second
+        injection.second = self.second
         with contextlib.ExitStack() as locks:
-            for name in strike.occupied:
+            for name in injection.occupied:
                 locks.enter_context(self._locks[name])
-            self._look_for_crashes(strike.member)
-            self._record.strikes.append(strike)
-            action = strike.fault.action(self._c, strike)
-            self._note(f"{strike.member:5} {strike.name} {next(action)}")
-            strike.began = self.second
-            for _ in range(OUTAGE_MESSAGES if strike.fault.noticed_seconds else 0):
+            self._look_for_crashes(injection.member)
+            self._record.injections.append(injection)
+            action = injection.fault.action(self._c, injection)
+            self._note(f"{injection.member:5} {injection.name} {next(action)}")
+            injection.began = self.second
+            for _ in range(OUTAGE_MESSAGES if injection.fault.noticed_seconds else 0):
                 for kind in ("plain", "spam"):  # only queued mail gets into the quarantine
-                    self._mail.send(self.second, [kind], HOMES[strike.member])
-            time.sleep(strike.seconds)
-            self._look_for_crashes(strike.member)
-            strike.repair_began = self.second
+                    self._mail.send(self.second, [kind], HOMES[injection.member])
+            time.sleep(injection.seconds)
+            self._look_for_crashes(injection.member)
+            injection.repair_began = self.second
             next(action, None)
-            strike.ended = self.second
-            self._note(f"{strike.member:5} is repaired")
+            injection.ended = self.second
+            self._note(f"{injection.member:5} is repaired")
 
     def _look_for_crashes(self, name):
         """Call this before a fault or repair, which would hide a crash by restarting the service."""
@@ -189,20 +189,20 @@ class Soak:
 
     def _follow_plan(self, plan):
         began, threads = self.second, {}  # member -> its latest fault thread
-        for strike in plan:
-            time.sleep(max(began + strike.second - self.second, 0))
-            earlier = [threads[name] for name in strike.occupied if name in threads]
-            thread = self._spawn(f"{strike.name} at {strike.member}", self._strike, strike, earlier)
-            threads.update(dict.fromkeys(strike.occupied, thread))
+        for injection in plan:
+            time.sleep(max(began + injection.second - self.second, 0))
+            earlier = [threads[name] for name in injection.occupied if name in threads]
+            thread = self._spawn(f"{injection.name} at {injection.member}", self._inject, injection, earlier)
+            threads.update(dict.fromkeys(injection.occupied, thread))
         for thread in threads.values():
             thread.join()
 
-    def _send_opening(self):
+    def _send_warm_up(self):
         for name in RELAYS:
             self._observer.try_to_relay(name)
-        for index in range(OPENING_MESSAGES):
+        for index in range(WARM_UP_MESSAGES):
             kinds = ["spam"] if index % 12 == 0 else ["dane", "plain"]
-            self._mail.send(self.second, kinds, HOMES[OPENING_HOME])
+            self._mail.send(self.second, kinds, HOMES[WARM_UP_HOME])
             time.sleep(0.1)
 
     def _send_junk(self, number):
@@ -241,7 +241,7 @@ class Soak:
             self._note(f"{name:5} confirms that {SHOP} is {c.shop_owner}'s")
             c[name].sh(f"meshctl route add {SHOP} {c.shop_owner} && sleep 2 && meshctl route remove {SHOP}")
 
-    def _is_struck(self, name):
+    def _has_fault(self, name):
         return name in self._locks and self._locks[name].locked()
 
     def _do_chores(self):
@@ -251,7 +251,7 @@ class Soak:
         c, relays = self._c, itertools.cycle(RELAYS)
         while not self._is_over.wait(CHORES_PAUSE_SECONDS):
             for machine in (c.exim_sender, c["eva"]):  # in place of Exim's own timer of 30 minutes
-                if glob.glob(machine.path("/var/spool/exim4/input/*-H")) and not self._is_struck(
+                if glob.glob(machine.path("/var/spool/exim4/input/*-H")) and not self._has_fault(
                     machine.name
                 ):
                     machine.sh("exim4 -qf >/dev/null 2>&1 &")
@@ -273,8 +273,8 @@ class Soak:
             period = self._record.second // PROGRESS_SECONDS
             self._observer.look()
             self._mark_logs()
-            if self.second >= self._judged_second + JUDGE_SECONDS:
-                self._judge()
+            if self.second >= self._evaluated_second + EVALUATE_SECONDS:
+                self._evaluate()
             if self._record.second // PROGRESS_SECONDS != period:
                 self._note(self._progress(), is_printed=True)
             if self.violations and self._stops_at_violation:
@@ -290,18 +290,18 @@ class Soak:
         """Returns the failures that a rule would report if these record fields were set now."""
         return rules.failures(rule(dataclasses.replace(self._record, **fields)))
 
-    def _open(self):
+    def _warm_up(self):
         """Sends mail before the first fault, so that every run exercises the rules about the liar."""
         record = self._record
         self._observer.look()
-        sender = self._spawn("the opening", self._send_opening)
+        sender = self._spawn("the opening", self._send_warm_up)
         if self._c.outsider:
             self._watch(self._spawn("the first junk", self._send_junk_wave).is_alive)
         self._watch(lambda: sender.is_alive() or self._mail.outstanding(), HEALING_SECONDS)
-        self._watch(lambda: all(case.excuse for case in rules.liar_named(record)), REST_SECONDS)
+        self._watch(lambda: all(case.exemption for case in rules.liar_named(record)), REST_SECONDS)
         self._note(f"the faults begin: {self._progress()}", is_printed=True)
 
-    def _strike_and_heal(self, plan):
+    def _inject_and_recover(self, plan):
         record, enough_mail = self._record, threading.Event()
         sender = self._spawn("sending", self._send_mail, enough_mail)
         try:
@@ -335,25 +335,25 @@ class Soak:
         self._spawn("supervising tincd", self._supervise_tinc)
         try:
             with contextlib.suppress(Stopped):
-                self._open()
-                self._strike_and_heal(faults.make_plan(self._seed, seconds, fault_names, self._c.layout))
+                self._warm_up()
+                self._inject_and_recover(faults.make_plan(self._seed, seconds, fault_names, self._c.layout))
                 self._close()
-                for rule in rules.unjudged(self._judge()):
+                for rule in rules.unchecked(self._evaluate()):
                     self._report(rule, "the rule", "has judged nothing")
         finally:
             self._is_over.set()
-        self._note("\n".join(["the result:", *self._summary(self._judge())]), is_printed=True)
+        self._note("\n".join(["the result:", *self._summary(self._evaluate())]), is_printed=True)
         self._save_logs("end")
         return not self.violations
 
     def _progress(self):
         return (
-            f"{len(self._record.strikes)} faults, {len(self._record.messages)} messages, "
+            f"{len(self._record.injections)} faults, {len(self._record.messages)} messages, "
             f"{len(self._mail.outstanding())} under way, {len(self.violations)} violations"
         )
 
     def _summary(self, results):
-        counts = collections.Counter(strike.name for strike in self._record.strikes)
+        counts = collections.Counter(injection.name for injection in self._record.injections)
         yield f"Faults: {', '.join(f'{name} {count}' for name, count in sorted(counts.items()))}."
         yield f"Operators have confirmed a move of {SHOP} {self._confirmations} times."
         if codes := collections.Counter(str(each.code) for each in self._record.junk):
@@ -362,17 +362,17 @@ class Soak:
         yield from report.rules_table(results)
         yield from report.missing_table(self._record.messages)
         for service in sorted(faults.spared_services(self._seed)):
-            looks = [each for each in self._record.processes if each.service == service]
-            first, last = looks[0], looks[-1]
+            samples = [each for each in self._record.processes if each.service == service]
+            first, last = samples[0], samples[-1]
             load = f", with {last.members} members and {last.workers} workers" if last.members else ""
             yield f"{service[1]} at {service[0]}, never restarted: from {first.usage} to {last.usage}{load}"
         yield f"seed {self._seed}: {self._progress()}"
 
 
-def found_community(build, layout):
+def create_community(build, layout):
     """Needs a sandbox."""
     c = community.SoakCommunity(build, layout)
-    for step in (*community.FOUNDING_STEPS, traffic.set_up_senders):
+    for step in (*community.SETUP_STEPS, traffic.set_up_senders):
         step(c)
     return c
 
@@ -401,8 +401,10 @@ def main():
     options = parse_arguments()
     seconds, layout = options.minutes * 60, community.Layout(options.small, options.image)
     if options.plan:
-        for strike in faults.make_plan(options.seed, seconds, options.faults, layout):
-            print(f"{strike.second:5.0f}  {strike.member:5} {strike.name}, for {strike.seconds:.0f} s")
+        for injection in faults.make_plan(options.seed, seconds, options.faults, layout):
+            print(
+                f"{injection.second:5.0f}  {injection.member:5} {injection.name}, for {injection.seconds:.0f} s"
+            )
         return 0
     if os.geteuid() != 0:
         sys.exit("dev/soak needs root, for network namespaces. Type: sudo dev/soak")
@@ -412,7 +414,7 @@ def main():
     print(f"Seed {options.seed}. Founding the community; the faults will be noted in {directory}/journal")
     print(f"For a shell on a machine: nsenter -a -t {first_pid} {sandbox.SCRATCH}/at-NAME")
     try:
-        c = found_community(Build(options.build), layout)
+        c = create_community(Build(options.build), layout)
     except AssertionError:
         sys.exit(f"{sandbox.diagnostics()}\nThe founding has failed:\n{traceback.format_exc()}")
     return 0 if Soak(c, options.seed, directory, options.fail_fast).run(seconds, options.faults) else 1

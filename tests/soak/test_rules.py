@@ -13,16 +13,18 @@ from tests.soak.traffic import KINDS, Copy, Message, Sighting
 END = 1200
 SECONDS = range(0, END + 1, 5)
 OUTAGE_BEGAN, OUTAGE_ENDED = 100, 250  # at luz
-STRANGER_LEFT = OUTAGE_BEGAN + 45  # when DNS last lists the reassigned address
-CALM = 300  # well after the outage
+LAST_LISTED = OUTAGE_BEGAN + 45  # when DNS last lists the reassigned address
+STEADY = 300  # well after the outage
 
 
-def add_strike(record, name, member, began, ended, **fields):
+def add_injection(record, name, member, began, ended, **fields):
     times = {"began": began, "repair_began": ended, "ended": ended}
-    record.strikes.append(faults.Strike(began, name, member, ended - began, (), None, **times, **fields))
+    record.injections.append(
+        faults.Injection(began, name, member, ended - began, (), None, **times, **fields)
+    )
 
 
-def add_message(record, second=CALM, kind="plain", home="eva", place="mailbox", **fields):
+def add_message(record, second=STEADY, kind="plain", home="eva", place="mailbox", **fields):
     """Adds a message that arrives immediately unless `place` is None. `fields` are passed to Copy."""
     message = Message(len(record.messages) + 1, kind, f"marta@{HOMES[home]}", 3, second)
     if place:
@@ -43,11 +45,11 @@ def change(observations, is_chosen, **fields):
     )
 
 
-def list_stranger(record, first, last):
-    change(record.answers, lambda each: first <= each.second <= last, strangers={"203.0.113.40"})
+def list_reassigned_address(record, first, last):
+    change(record.answers, lambda each: first <= each.second <= last, reassigned={"203.0.113.40"})
 
 
-def bounce_at_stranger(record, sent, seen):
+def bounce_at_outsider(record, sent, seen):
     bounce = Copy(seen, "bounce", SENDER_HOST, reason=outsider.REFUSAL)
     add_message(record, sent, place=None).copies.append(bounce)
 
@@ -59,7 +61,7 @@ def healthy_record():
     add_message(record, 1, "spam", place="bounce", member=SENDER_HOST)
     for index in range(40):
         add_message(record, 2 + index, place="mailbox" if index % 4 else "void")
-    add_strike(record, faults.OUTAGE, "luz", OUTAGE_BEGAN, OUTAGE_ENDED)
+    add_injection(record, faults.OUTAGE, "luz", OUTAGE_BEGAN, OUTAGE_ENDED)
     add_waiting(record, OUTAGE_BEGAN, OUTAGE_ENDED, "ana", "relay", home="luz")
     for second in SECONDS:
         record.processes.append(Process(second, ("ana", MESHD), 7, Usage(20, 4000)))
@@ -67,20 +69,20 @@ def healthy_record():
             if home == "luz" and OUTAGE_BEGAN + 20 < second < OUTAGE_ENDED:
                 record.screens.append(Screen(second, home, "failing"))
             else:
-                liar = {"trusts_liar": True, "names_liar": second > 50, "brought": {"ana": second}}
+                liar = {"trusts_liar": True, "flags_liar": second > 50, "delivered": {"ana": second}}
                 record.screens.append(Screen(second, home, "mail_arrives", green_domains={domain}, **liar))
         for home in POOL_HOMES:
             owners = frozenset(RELAYS if home == "rosa" else (*RELAYS, LIAR))
             record.answers += (Answer(second, publisher, home, owners) for publisher in PUBLISHERS)
     record.relay_attempts.append(RelayAttempt("ana", 450))
     record.junk += (Junk(1, "ana", "luz", 450), Junk(OUTAGE_BEGAN + 1, "ana", "luz", 250))
-    list_stranger(record, OUTAGE_BEGAN, STRANGER_LEFT)
+    list_reassigned_address(record, OUTAGE_BEGAN, LAST_LISTED)
     record.tasks.append(("a chore", ""))
     return record
 
 
 def failing_rules(record):
-    return {name for name, cases in rules.judge(record).items() if rules.failures(cases)}
+    return {name for name, cases in rules.evaluate(record).items() if rules.failures(cases)}
 
 
 @pytest.fixture
@@ -90,12 +92,12 @@ def record():
 
 def test_healthy_run_exercises_and_passes_every_rule(record):
     assert failing_rules(record) == set()
-    assert rules.unjudged(rules.judge(record)) == []
+    assert rules.unchecked(rules.evaluate(record)) == []
 
 
 def test_returning_relays_old_messages_do_not_count_against_liar(record):
-    change(record.screens, lambda each: True, names_liar=False, brought={"ana": 5})
-    change(record.screens, lambda each: each.second >= CALM, brought={"ana": 5, "paz": 100})
+    change(record.screens, lambda each: True, flags_liar=False, delivered={"ana": 5})
+    change(record.screens, lambda each: each.second >= STEADY, delivered={"ana": 5, "paz": 100})
     assert failing_rules(record) == set()
 
 
@@ -148,7 +150,7 @@ def another_user_gets_a_message(record):
 
 
 @breaks("misrouted")
-def the_liar_gets_mail_of_a_stranger(record):
+def liar_gets_mail_for_unrelated_home(record):
     add_message(record, home="rosa", place="void")
 
 
@@ -197,7 +199,7 @@ def one_fault_causes_two_duplicates(record):
 @breaks("duplicates")
 def there_are_as_many_faults_as_messages(record):
     for _ in record.messages:
-        add_strike(record, "flood", "teo", CALM, CALM + 1)
+        add_injection(record, "flood", "teo", STEADY, STEADY + 1)
 
 
 @breaks("share")
@@ -215,44 +217,44 @@ def there_is_too_little_mail_to_exceed_the_share(record):
 def the_liar_displaces_the_others(record):
     change(
         record.answers,
-        lambda each: each.home != "rosa" and CALM < each.second < END,
+        lambda each: each.home != "rosa" and STEADY < each.second < END,
         owners=frozenset([LIAR]),
     )
 
 
 @breaks("liar-named")
-def no_screen_names_the_liar(record):
-    change(record.screens, lambda each: True, names_liar=False)
+def status_never_flags_the_liar(record):
+    change(record.screens, lambda each: True, flags_liar=False)
 
 
 @breaks("pool")
 def a_name_has_no_address(record):
-    change(record.answers, lambda each: each.second == CALM, owners=frozenset())
+    change(record.answers, lambda each: each.second == STEADY, owners=frozenset())
 
 
 @breaks("pool")
-def a_name_has_a_foreign_address(record):
-    change(record.answers, lambda each: each.second == CALM, owners=frozenset(["ana", "192.0.2.1"]))
+def a_name_has_an_unknown_address(record):
+    change(record.answers, lambda each: each.second == STEADY, owners=frozenset(["ana", "192.0.2.1"]))
 
 
 @breaks("stranger")
-def a_strangers_address_stays_in_dns(record):
-    list_stranger(record, CALM, CALM + rules.STRANGER_SECONDS + 5)
+def reassigned_address_stays_in_dns(record):
+    list_reassigned_address(record, STEADY, STEADY + rules.WITHDRAWAL_SECONDS + 5)
 
 
 @breaks("bounced")
-def mail_meets_a_stranger_long_after_the_address_has_left_dns(record):
+def mail_reaches_outsider_long_after_withdrawal(record):
     add_message(record, place="bounce", member=SENDER_HOST, reason=outsider.REFUSAL)
 
 
 @breaks("bounced")
-def a_retry_meets_a_stranger_long_after_the_address_has_left_dns(record):
-    bounce_at_stranger(record, sent=STRANGER_LEFT, seen=STRANGER_LEFT + 165)
+def retry_reaches_outsider_long_after_withdrawal(record):
+    bounce_at_outsider(record, sent=LAST_LISTED, seen=LAST_LISTED + 165)
 
 
 @breaks("bounced")
-def a_new_message_meets_a_stranger_just_after_the_caches_have_expired(record):
-    bounce_at_stranger(record, sent=STRANGER_LEFT + 75, seen=STRANGER_LEFT + 76)
+def new_message_reaches_outsider_just_after_cache_expiry(record):
+    bounce_at_outsider(record, sent=LAST_LISTED + 75, seen=LAST_LISTED + 76)
 
 
 @breaks("open-relay")
@@ -272,29 +274,29 @@ def a_home_stays_green_in_an_outage(record):
 
 @breaks("green-while-failing")
 def mail_waits_at_its_sender(record):
-    add_waiting(record, CALM, CALM + rules.GREEN_SECONDS + 5, "external", "own")
+    add_waiting(record, STEADY, STEADY + rules.GREEN_SECONDS + 5, "external", "own")
 
 
 @breaks("green-while-failing")
 def mail_waits_at_a_relay_without_a_fault(record):
-    add_waiting(record, CALM, CALM + rules.GREEN_SECONDS + 5, "ana", "relay")
+    add_waiting(record, STEADY, STEADY + rules.GREEN_SECONDS + 5, "ana", "relay")
 
 
 @breaks("green-while-failing")
 def mail_waits_at_a_broken_relay_for_over_15_minutes(record):
-    add_strike(record, "link-down", "ana", CALM, END)
+    add_injection(record, "link-down", "ana", STEADY, END)
     add_waiting(record, END - rules.FULL_GREEN_SECONDS - 5, END, "ana", "relay")
 
 
 @breaks("green-while-failing", "bounced")
 def mail_keeps_bouncing(record):
-    for second in range(CALM, CALM + 200, 50):
+    for second in range(STEADY, STEADY + 200, 50):
         add_message(record, second, place="bounce")
 
 
 @breaks("green-while-failing", "lost")
 def mail_keeps_vanishing(record):
-    for second in range(CALM, CALM + 200, 50):
+    for second in range(STEADY, STEADY + 200, 50):
         add_message(record, second, place=None).misses = 4
 
 
@@ -314,33 +316,35 @@ def a_former_address_stays_in_dns(record):
 
 
 @breaks("crash")
-def meshd_ends(record):
-    change(record.processes, lambda each: each.second == CALM, pid=None, usage=None)
+def meshd_exits(record):
+    change(record.processes, lambda each: each.second == STEADY, pid=None, usage=None)
 
 
 @breaks("growth")
 def memory_grows_under_faults(record):
-    change(record.processes, lambda each: CALM < each.second < END, usage=Usage(20, 14000))
+    change(record.processes, lambda each: STEADY < each.second < END, usage=Usage(20, 14000))
 
 
 @breaks("growth-at-rest")
 def a_few_descriptors_leak(record):
-    change(record.processes, lambda each: each.second > CALM, usage=Usage(27, 4000))
+    change(record.processes, lambda each: each.second > STEADY, usage=Usage(27, 4000))
 
 
 @breaks("growth-at-rest")
 def memory_grows_faster_than_the_members(record):
-    change(record.processes, lambda each: each.second > CALM, usage=Usage(20, 10500), members=100)
+    change(record.processes, lambda each: each.second > STEADY, usage=Usage(20, 10500), members=100)
 
 
 @breaks("growth-at-rest")
 def workers_pile_up(record):
-    change(record.processes, lambda each: each.second > CALM, usage=Usage(80, 4000), members=100, workers=20)
+    change(
+        record.processes, lambda each: each.second > STEADY, usage=Usage(80, 4000), members=100, workers=20
+    )
 
 
 @breaks("growth-at-rest")
 def descriptors_leak_while_members_are_added(record):
-    change(record.processes, lambda each: each.second > CALM, usage=Usage(27, 4000), members=100)
+    change(record.processes, lambda each: each.second > STEADY, usage=Usage(27, 4000), members=100)
 
 
 @breaks("commands")
@@ -362,25 +366,27 @@ def test_each_rule_has_a_planted_fault():
 
 
 def test_new_members_may_cost_memory_and_probes(record):
-    change(record.processes, lambda each: each.second > CALM, usage=Usage(68, 8000), members=100, workers=16)
+    change(
+        record.processes, lambda each: each.second > STEADY, usage=Usage(68, 8000), members=100, workers=16
+    )
     assert not failing_rules(record)
 
 
 def test_empty_run_exercises_no_rule():
-    assert rules.unjudged(rules.judge(Record())) == list(rules.RULES)
+    assert rules.unchecked(rules.evaluate(Record())) == list(rules.RULES)
 
 
 def test_run_without_outage_does_not_exercise_status_rules(record):
-    record.strikes[0].name = "flood"
+    record.injections[0].name = "flood"
     del record.messages[-1].sightings[1:]
-    assert rules.unjudged(rules.judge(record)) == ["green-in-outage", "green-while-failing"]
+    assert rules.unchecked(rules.evaluate(record)) == ["green-in-outage", "green-while-failing"]
 
 
 def test_expected_failures_are_reported_by_name(record):
-    for second in range(CALM, CALM + 200, 50):
+    for second in range(STEADY, STEADY + 200, 50):
         add_message(record, second, place="void")
     assert failing_rules(record) == set()
-    table = "\n".join(report.rules_table(rules.judge(record)))
+    table = "\n".join(report.rules_table(rules.evaluate(record)))
     assert all(f"expected, {name}" in table for name in rules.EXPECTED)
 
 
@@ -390,17 +396,17 @@ def test_bounce_at_reassigned_address_is_exempt_while_cached(record):
 
 
 def test_bounce_at_reassigned_address_is_exempt_after_mx_timeout(record):
-    bounce_at_stranger(record, sent=STRANGER_LEFT + 20, seen=STRANGER_LEFT + 97)
+    bounce_at_outsider(record, sent=LAST_LISTED + 20, seen=LAST_LISTED + 97)
     assert failing_rules(record) == set()
 
 
 def test_mail_frozen_by_kill_is_exempt_but_status_must_not_be_green(record):
-    add_strike(record, "kill-process", "eva", CALM, CALM + 5)
-    add_waiting(record, CALM, END, "eva", "frozen", place=None)
+    add_injection(record, "kill-process", "eva", STEADY, STEADY + 5)
+    add_waiting(record, STEADY, END, "eva", "frozen", place=None)
     assert failing_rules(record) == {"green-while-failing"}
     change(
         record.screens,
-        lambda each: each.home == "eva" and each.second > CALM + 60,
+        lambda each: each.home == "eva" and each.second > STEADY + 60,
         state="untested",
         green_domains=set(),
     )

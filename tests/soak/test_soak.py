@@ -19,7 +19,7 @@ SEED = seed_of("proto", "store", "agent", "cli", "tests/soak")
 @pytest.mark.sandbox(seconds=500)
 @pytest.mark.parametrize("seed", [SEED])  # so that the name of the test shows it
 def test_all_rules_are_exercised_and_hold_under_random_faults(build, seed):
-    community = run.found_community(build, SMALL)
+    community = run.create_community(build, SMALL)
     soak = run.Soak(community, seed, SOURCE / "build/soak/check", stops_at_violation=True)
     again = f"To repeat it: sudo dev/soak --small --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
     assert soak.run(SHORT_SECONDS), "\n".join([again, *soak.violations.values()])
@@ -33,8 +33,8 @@ def test_plan_starts_with_outage_long_enough_for_status_rules():
 
 def test_seed_determines_plan():
     def plan_of(seed):
-        strikes = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
-        return [(each.second, each.name, each.member, each.random.random()) for each in strikes]
+        injections = faults.make_plan(seed, HOUR_SECONDS, faults.FAULTS, WHOLE)
+        return [(each.second, each.name, each.member, each.random.random()) for each in injections]
 
     assert plan_of(1) == plan_of(1) != plan_of(2)
 

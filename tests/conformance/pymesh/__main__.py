@@ -66,7 +66,7 @@ def main():
     settings.directory.mkdir(exist_ok=True)
     friends = settings.directory / "friends"
     friends.touch()
-    identity = names.Identity(tls.keep_secret(settings.directory / "key", lambda: os.urandom(32)))
+    identity = names.Identity(tls.load_or_create_secret(settings.directory / "key", lambda: os.urandom(32)))
     own = names.KeyLine(settings.name, identity.key, settings.vpn_address, settings.port)
     agent = Agent(identity, own, settings.pool)
     agent.friends = {line.key: line for line in map(names.KeyLine.parse, friends.read_text().splitlines())}

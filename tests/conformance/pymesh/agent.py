@@ -42,7 +42,7 @@ class Agent:
         self.own, self.pools, self.friends = own, frozenset(pools), {}
         self.lock = threading.RLock()
         self._identity, self._roles = identity, []
-        self._seq, self._outbid = 0, set()  # highest seq in use; document classes to re-sign
+        self._seq, self._to_supersede = 0, set()  # highest seq in use; document classes to re-sign
         self._gossip = Gossip(self)
         self._handlers = {messages.Error: self._on_error, **self._gossip.handlers}
         self.peers = None
@@ -85,9 +85,11 @@ class Agent:
 
     def mutual_friends(self):
         """Returns the cards of friends who also list us as a friend."""
-        return [card for card in map(self.card_of, self.friends) if card and not self.has_parted(card.key)]
+        return [
+            card for card in map(self.card_of, self.friends) if card and not self.friendship_ended(card.key)
+        ]
 
-    def has_parted(self, key):
+    def friendship_ended(self, key):
         """Returns whether either side has ended the friendship (SPEC 7.6)."""
         card = self.card_of(key)
         is_dropped = bool(card) and self.own.key not in card.friends
@@ -113,18 +115,18 @@ class Agent:
 
     # --- our own documents ---
 
-    def outbid(self, kind, seq):
+    def supersede(self, kind, seq):
         """Schedules a document to supersede one that a peer sent us with our own key (SPEC 4.3)."""
         self._seq = max(self._seq, seq)
-        self._outbid.add(kind)
+        self._to_supersede.add(kind)
 
     def _sign(self, body):
         self._seq = max(self._seq + 1, documents.now_ms())  # SPEC 4.3
-        self._outbid.discard(type(body))
+        self._to_supersede.discard(type(body))
         return documents.sign(self._identity, body._replace(seq=self._seq))
 
     def _is_news(self, body, current):
-        return not current or body != current._replace(seq=0) or type(body) in self._outbid
+        return not current or body != current._replace(seq=0) or type(body) in self._to_supersede
 
     def _renew_card(self):
         own = self.own

@@ -111,7 +111,7 @@ class Gossip:
         if signed.version <= self._version(key, kind):
             return None
         if key == self._agent.own.key:
-            self._agent.outbid(kind, signed.body.seq)
+            self._agent.supersede(kind, signed.body.seq)
             return None
         return signed
 

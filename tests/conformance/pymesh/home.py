@@ -19,7 +19,7 @@ FAILING_SECONDS, NO_SESSION_SECONDS = 30, 50
 log = logging.getLogger("home")
 
 
-class Trial:
+class CanaryScore:
     """Canary results for one relay. Times are monotonic."""
 
     def __init__(self):
@@ -45,7 +45,7 @@ class Home(Role):
         self.users, self.pools = {"postmaster", *settings.user}, agent.pools
         self.mailboxes, self.quarantine = settings.mailboxes, settings.directory / "quarantine"
         self._selected, self._admitted_until = set(), {}  # these and the next three use relay keys
-        self._trials, self._unrouted, self._next_recipients = {}, {}, {}
+        self._scores, self._unrouted, self._next_recipients = {}, {}, {}
         self._mx_hosts = {}  # domain -> MX host, if it points to us
         self.handlers = {
             messages.AcceptStatus: self._on_accept_status,
@@ -62,18 +62,18 @@ class Home(Role):
             "left_out": frozenset(map(names.key16, self._left_out())),
         }
 
-    def _fails(self, key, trial):
+    def _fails(self, key, score):
         beacon = self._agent.beacon_of(key)
-        has_no_session = time.monotonic() - trial.session_seen > NO_SESSION_SECONDS
-        return has_no_session or trial.fails() or (beacon and (beacon.draining or not beacon.mail_up))
+        has_no_session = time.monotonic() - score.session_seen > NO_SESSION_SECONDS
+        return has_no_session or score.fails() or (beacon and (beacon.draining or not beacon.mail_up))
 
     def _left_out(self):
         """SPEC 11.6."""
-        failing = {key for key, trial in self._trials.items() if self._fails(key, trial)}
-        untested = {key for key, trial in self._trials.items() if self._mx_hosts and not trial.arrivals}
-        not_serving = self._selected - self._trials.keys()
+        failing = {key for key, score in self._scores.items() if self._fails(key, score)}
+        untested = {key for key, score in self._scores.items() if self._mx_hosts and not score.arrivals}
+        not_serving = self._selected - self._scores.keys()
         for candidates in (failing | untested, failing):
-            if 2 * len(candidates) <= len(self._trials):
+            if 2 * len(candidates) <= len(self._scores):
                 return not_serving | candidates
         return not_serving
 
@@ -87,13 +87,13 @@ class Home(Role):
         self._selected = {card.key for card in relays}
         self._admitted_until.update(dict.fromkeys(self._selected, time.monotonic() + ADMITTED_SECONDS))
         serving = [card.key for card in relays if names.key16(self._agent.own.key) in card.serves]
-        self._trials = {key: self._trials.get(key) or Trial() for key in serving}
-        for key, trial in self._trials.items():
+        self._scores = {key: self._scores.get(key) or CanaryScore() for key in serving}
+        for key, score in self._scores.items():
             self._list_recipients(key)
             if key in self._agent.peers.up:
-                trial.session_seen = time.monotonic()
-            if time.monotonic() >= trial.due and self._mx_hosts:
-                self._test(key, trial)
+                score.session_seen = time.monotonic()
+            if time.monotonic() >= score.due and self._mx_hosts:
+                self._test(key, score)
 
     def admitted_relay(self, pin, address):
         """Returns the key of the relay that has this TLS key, or None (SPEC 9.1)."""
@@ -141,16 +141,16 @@ class Home(Role):
             self._test_now(peer.key)
 
     def _test_now(self, key):
-        if key in self._trials:
-            self._trials[key].due = time.monotonic()
+        if key in self._scores:
+            self._scores[key].due = time.monotonic()
 
-    def _test(self, key, trial):
+    def _test(self, key, score):
         """Live and queued canaries take turns (SPEC 11.5)."""
         domain, token = min(self._mx_hosts), os.urandom(canary.TOKEN_BYTES)
-        recipient = f"{canary.LOCAL_PARTS[trial.arrivals % 2]}@{domain}"
-        trial.due = time.monotonic() + (CANARY_SECONDS / 4 if trial.fails() else RETRY_SECONDS)
-        trial.tokens = [*trial.tokens[-100:], token]
-        trial.failing_since = trial.failing_since or time.monotonic()
+        recipient = f"{canary.LOCAL_PARTS[score.arrivals % 2]}@{domain}"
+        score.due = time.monotonic() + (CANARY_SECONDS / 4 if score.fails() else RETRY_SECONDS)
+        score.tokens = [*score.tokens[-100:], token]
+        score.failing_since = score.failing_since or time.monotonic()
         addresses = self._agent.friends[key].address, self._agent.own.address
         tls = self._agent.card_of(key).mx_pins, self._mx_hosts[domain]
         name = self._agent.name_of(key)
@@ -161,7 +161,7 @@ class Home(Role):
     def canary_arrived(self, relay, token):
         """A canary only counts if it arrives from the relay that it was sent to (SPEC 11.4)."""
         with self._agent.lock:
-            trial = self._trials.get(relay)
-            if trial and token in trial.tokens:
+            score = self._scores.get(relay)
+            if score and token in score.tokens:
                 log.info("canary arrived by %s", self._agent.name_of(relay))
-                trial.arrived()
+                score.arrived()

@@ -54,7 +54,7 @@ class Ingress(smtp.Server):
 
     def do_XFORWARD(self, argument):
         if self.transaction:
-            return self.mistake()
+            return self.bad_command()
         self._forwarded.update(_parse_attributes(argument.split()))
         return OK
 
@@ -85,7 +85,7 @@ class Ingress(smtp.Server):
         is_live = self._forwarded.get("SOURCE", "").upper() == "LIVE"
         return OK if self._user_of(recipient) or _is_canary(recipient) or not is_live else NO_SUCH_RECIPIENT
 
-    def take(self, content):
+    def handle_message(self, content):
         if not (relay := self._relay()):
             return NOT_ADMITTED
         for recipient in self.transaction.recipients:

@@ -28,7 +28,7 @@ class MxSession(smtp.Server):
         finally:
             self.reset()
 
-    def _leave_home(self):
+    def _close_live(self):
         if self._live:
             self._live.close()
         self._friend = self._live = None
@@ -36,7 +36,7 @@ class MxSession(smtp.Server):
 
     def reset(self):
         super().reset()
-        self._leave_home()
+        self._close_live()
 
     def do_HELO(self, name):
         self.do_EHLO(name)
@@ -44,8 +44,8 @@ class MxSession(smtp.Server):
 
     def do_STARTTLS(self, _):
         if "STARTTLS" not in self.EXTENSIONS:
-            return self.mistake()
-        self.say("220 2.0.0 Go on")
+            return self.bad_command()
+        self.send_reply("220 2.0.0 Go on")
         self.use(tls.Accepted(self.connection, self._relay.mx_key, asks_for_certificate=False))
         self.EXTENSIONS, self.helo, self.protocol = smtp.Server.EXTENSIONS, "", "ESMTPS"
         self.reset()
@@ -62,7 +62,7 @@ class MxSession(smtp.Server):
         if friend is not self._friend:
             if self.transaction.recipients:
                 return "452 4.5.3 Send to this recipient in another transaction"
-            self._leave_home()
+            self._close_live()
             self._friend, self._live = friend, LiveTransaction(friend.next_hop, self)
         reply = self._live.add_recipient(recipient)
         if local_part in canary.LOCAL_PARTS and self.client_address == friend.next_hop.address:
@@ -81,7 +81,7 @@ class MxSession(smtp.Server):
             self._must_queue = not self._relay.is_over_quota(self._friend.key)
         return str(reply)
 
-    def take(self, content):
+    def handle_message(self, content):
         if content is None:
             return "552 5.3.4 Message too large"
         trace = f"Received: from {self.helo} ([{self.client_address}])\r\n"
@@ -91,7 +91,7 @@ class MxSession(smtp.Server):
             return "554 5.4.6 Too many hops"  # reject now to avoid backscatter (SPEC 8.7)
         if not self._must_queue and (reply := self._live.send(content)):
             return str(reply)
-        if not self._friend.next_hop.takes(len(content)):
+        if not self._friend.next_hop.fits(len(content)):
             return "452 4.3.4 The home is away, and takes no message of this size"
         if self._relay.is_over_quota(self._friend.key):
             return OVER_QUOTA

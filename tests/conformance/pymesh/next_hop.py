@@ -13,7 +13,7 @@ HEADER_MARGIN = 4096
 _size_limits = {}  # home address -> SIZE last announced by its ingress
 
 
-class Away(OSError):
+class HomeDown(OSError):
     """The home is unreachable, did not present a pinned key, or replied 421."""
 
 
@@ -25,7 +25,7 @@ def _xforward(address, helo):
     return f"XFORWARD ADDR={'IPv6:' * (':' in address)}{address} HELO={_xtext(helo)}"
 
 
-def named_client(address, next_hop):
+def forwarded_address(address, next_hop):
     """Returns the client address to send in XFORWARD (SPEC 9.3). This relay has no containers."""
     is_known = address in (next_hop.address, next_hop.own_address)
     return DUMMY_ADDRESS if names.is_private(address) and not is_known else address
@@ -51,19 +51,19 @@ class NextHop(NamedTuple):
                 client = stack.enter_context(smtp.Client(self.address, self.port, self.own_address))
                 pin = client.start_tls(self.own_key)
             except OSError as error:
-                raise Away(str(error)) from error
+                raise HomeDown(str(error)) from error
             if pin not in self.pins:
-                raise Away("the home shows no pinned key")
+                raise HomeDown("the home shows no pinned key")
             if (reply := client.reply()).is_positive:
                 reply = client.command(f"EHLO {helo}")
             if not reply.is_positive:
-                raise (Away if reply.code == 421 else ConnectionError)(f"the home greets with {reply}")
+                raise (HomeDown if reply.code == 421 else ConnectionError)(f"the home greets with {reply}")
             for line in reply.lines[1:]:
                 if size := re.fullmatch(r"SIZE ([1-9][0-9]*)", line, re.IGNORECASE):
                     _size_limits[self.address] = int(size[1])
             yield client
 
-    def takes(self, size):
+    def fits(self, size):
         """Returns whether a message of `size` bytes may be queued (SPEC 8.9)."""
         return size + HEADER_MARGIN <= _size_limits.get(self.address, smtp.MESSAGE_BYTES_MAX)
 
@@ -73,7 +73,7 @@ class NextHop(NamedTuple):
 
     def deliver(self, helo, envelope, content):
         with self.session(helo) as client:
-            reply = client.command(_xforward(named_client(envelope.client, self), envelope.helo))
+            reply = client.command(_xforward(forwarded_address(envelope.client, self), envelope.helo))
             return client.submit(envelope.sender, envelope.recipient, content) if reply.is_positive else reply
 
 
@@ -85,7 +85,7 @@ class LiveTransaction:
     def __init__(self, next_hop, mx):
         self._stack, self._client = contextlib.ExitStack(), None
         self._has_ended, self._last = False, None
-        client = named_client(mx.client_address, next_hop)
+        client = forwarded_address(mx.client_address, next_hop)
         origin = f"{_xforward(client, mx.helo)} SOURCE=LIVE PROTO={mx.protocol}"
         mail = f"MAIL FROM:<{mx.transaction.sender}> {mx.transaction.parameters}".rstrip()
 
@@ -103,10 +103,10 @@ class LiveTransaction:
             try:
                 self._last = step()
                 if self._last.code == 421:
-                    raise Away(str(self._last))
+                    raise HomeDown(str(self._last))
             except OSError as error:
                 self._has_ended = True
-                self._last = None if isinstance(error, Away) else smtp.Reply(451, ["4.4.2 No answer"])
+                self._last = None if isinstance(error, HomeDown) else smtp.Reply(451, ["4.4.2 No answer"])
         return self._last
 
     def add_recipient(self, recipient):

@@ -76,14 +76,14 @@ class Peers:
 
     def __init__(self, agent, credentials):
         self._agent, self._credentials = agent, credentials
-        self.up, self._diallers = {}, {}
+        self.up, self._dialers = {}, {}
         self.refusing = set()  # friends who refused us with NOT_A_FRIEND or BLOCKED (SPEC 7.6)
         serve(agent.own.address, agent.own.port, lambda connection: self._run(connection, None))
 
     def tick(self):
         for key in self._agent.friends:
-            if key not in self._diallers or not self._diallers[key].is_alive():
-                self._diallers[key] = spawn(self._dial, key)
+            if key not in self._dialers or not self._dialers[key].is_alive():
+                self._dialers[key] = spawn(self._dial, key)
         for key in self.up.keys() - self._agent.friends.keys():
             self.up.pop(key).refuse(Reason.NOT_A_FRIEND)
 
@@ -117,12 +117,12 @@ class Peers:
                 backoff = BACKOFF_SECONDS_MIN if is_stable else min(2 * backoff, BACKOFF_SECONDS_MAX)
             time.sleep(backoff)
 
-    def _run(self, connection, dialled_key):
+    def _run(self, connection, dialed_key):
         """Runs a session until it ends. `dialed_key` is None for incoming connections."""
         with connection:
-            link = session.Session(connection, is_initiator=dialled_key is not None)
+            link = session.Session(connection, is_initiator=dialed_key is not None)
             try:
-                link.shake_hands(self._credentials, dialled_key)
+                link.shake_hands(self._credentials, dialed_key)
             except (OSError, Malformed) as error:
                 log.info("handshake failed: %s", error)
                 return
@@ -145,7 +145,7 @@ class Peers:
     def _converse(self, peer):
         if peer.session.is_initiator:
             self._receive(peer)  # PING, unless it refuses (SPEC 5.5)
-        if reason := self._objection(peer.session):
+        if reason := self._refusal_reason(peer.session):
             return peer.refuse(reason)
         with self._agent.lock:
             if old := self.up.get(peer.key):
@@ -171,7 +171,7 @@ class Peers:
             raise session.Closed(f"refused with reason {message.reason}")
         return message
 
-    def _objection(self, link):
+    def _refusal_reason(self, link):
         """Returns the Reason to refuse this session, or None (SPEC 5.6)."""
         if link.key not in self._agent.friends:
             return Reason.NOT_A_FRIEND

@@ -94,7 +94,7 @@ class Relay(Role):
         for card in self._served.values():
             if card.key not in self._friends:
                 self._friends[card.key] = Friend(card.key)
-                spawn(self._look_after, self._friends[card.key])
+                spawn(self._delivery_loop, self._friends[card.key])
             self._follow(self._friends[card.key], card)
             self._report(self._friends[card.key], card)
 
@@ -105,7 +105,7 @@ class Relay(Role):
     def _update_routes(self):
         queued = {envelope.domain for envelope in self._spool.envelopes().values()}
         self._routes.update(self._served.values(), queued, time.monotonic())
-        self._routes.expire(self._agent.has_parted, time.monotonic())
+        self._routes.expire(self._agent.friendship_ended, time.monotonic())
 
     def _follow(self, friend, card):
         address = self._agent.friends[card.key].address
@@ -179,7 +179,7 @@ class Relay(Role):
 
     # --- a friend's thread ---
 
-    def _look_after(self, friend):
+    def _delivery_loop(self, friend):
         while True:
             friend.alarm.wait(RETRY_SECONDS)
             friend.alarm.clear()
@@ -187,7 +187,7 @@ class Relay(Role):
                 friend.next_lookup = time.monotonic() + MX_SECONDS
                 self._look_up(friend)
             try:
-                reply = self._visit(friend)
+                reply = self._deliver_or_probe(friend)
                 deferral = reply and not reply.is_positive and (ascii(str(reply))[1:-1][:200], 2, reply.code)
             except OSError as error:
                 deferral = ascii(str(error))[1:-1][:200], 3, 0
@@ -205,7 +205,7 @@ class Relay(Role):
                     self._routes.set_mx(domain, routes.named_member(records, self._agent.pools, known))
                     self._update_routes()
 
-    def _visit(self, friend):
+    def _deliver_or_probe(self, friend):
         """Delivers what is queued, or else tests the path. Returns the last reply, if there was any."""
         reply = None
         for path, envelope in self._queued_for(friend.key).items():

@@ -61,10 +61,10 @@ class Routes:
                 if self._named.get(domain) == names.key16(card.key):
                     self._routes[domain] = Route(card.key, now, now + LEASE_SECONDS)
 
-    def expire(self, has_parted, now):
+    def expire(self, friendship_ended, now):
         """Ends the leases of former friends (SPEC 7.6)."""
         for route in self._routes.values():
-            if has_parted(route.owner):
+            if friendship_ended(route.owner):
                 route.lease_until = now
 
     def owner(self, domain, now):

@@ -56,12 +56,12 @@ class Session:
         self.sending = self.receiving = None  # noise.Cipher
         connection.settimeout(SILENCE_SECONDS)
 
-    def shake_hands(self, credentials, dialled_key=None):
+    def shake_hands(self, credentials, dialed_key=None):
         handshake = noise.Handshake(self.is_initiator, credentials.static, os.urandom(32))
         if self.is_initiator:
             self.send_frame(handshake.write(b""))
             self._read_proof(handshake)
-            require(self.key == dialled_key, "another member answers")  # before it learns who we are
+            require(self.key == dialed_key, "another member answers")  # before it learns who we are
             self.send_frame(handshake.write(credentials.proof()))
         else:
             handshake.read(self.receive_frame())

@@ -40,7 +40,7 @@ class Signer:
     """Keeps its key in the file `path`. `dnskey` is the public key, as in a card."""
 
     def __init__(self, path):
-        self._key = serialization.load_pem_private_key(tls.keep_secret(path, _generate), None)
+        self._key = serialization.load_pem_private_key(tls.load_or_create_secret(path, _generate), None)
         self._rdata = dns.dnssec.make_dnskey(self._key.public_key(), ALGORITHM, FLAGS)
         self.dnskey = self._rdata.key
 

@@ -17,7 +17,7 @@ from . import tls
 MESSAGE_BYTES_MAX = 100 * 2**20
 LINE_BYTES_MAX = 4096
 COMMAND_SECONDS = 120
-MISTAKES_MAX = 20
+ERRORS_MAX = 20
 
 _PLAIN = r"[^<>\x00-\x1f]"
 _PATH = re.compile(rf"(?:FROM|TO): ?<(?:@[^:<>]*:)?((?:{_PLAIN}|<{_PLAIN}*>)*)>(?: (.*))?", re.IGNORECASE)
@@ -130,7 +130,7 @@ class Server:
         connection.settimeout(COMMAND_SECONDS)
         self.connection, self.host_name = connection, host_name
         self.client_address = connection.getpeername()[0]
-        self.helo, self.transaction, self._mistakes = "", None, 0
+        self.helo, self.transaction, self._errors = "", None, 0
         self.use(connection)
 
     def greet(self):
@@ -139,24 +139,24 @@ class Server:
     def check_recipient(self, recipient):
         raise NotImplementedError
 
-    def take(self, content):
+    def handle_message(self, content):
         """Handles the current transaction's message. `content` is None if the message is too large."""
         raise NotImplementedError
 
     def use(self, channel):
         self._channel, self._stream = channel, channel.makefile("rb")
 
-    def say(self, reply):
+    def send_reply(self, reply):
         self._channel.sendall(_encode(reply))
 
     def run(self):
         with self.connection, contextlib.suppress(ConnectionError, TimeoutError):
-            self.say(reply := self.greet())
+            self.send_reply(reply := self.greet())
             while not reply.startswith(("221", "421")):
                 verb, _, argument = _decode(self._read_line(LINE_BYTES_MAX)).partition(" ")
-                command = getattr(self, f"do_{verb.upper()}", lambda _: self.mistake())
+                command = getattr(self, f"do_{verb.upper()}", lambda _: self.bad_command())
                 if reply := command(argument.strip()):
-                    self.say(reply)
+                    self.send_reply(reply)
 
     def _read_line(self, bytes_max):
         if not (line := self._stream.readline(bytes_max)).endswith(b"\n"):
@@ -176,10 +176,10 @@ class Server:
     def reset(self):
         self.transaction = None
 
-    def mistake(self):
+    def bad_command(self):
         """Returns the reply to a command that is unknown, malformed or out of order."""
-        self._mistakes += 1
-        return "451 4.5.1 Bad command" if self._mistakes < MISTAKES_MAX else "421 4.7.0 Too many errors"
+        self._errors += 1
+        return "451 4.5.1 Bad command" if self._errors < ERRORS_MAX else "421 4.7.0 Too many errors"
 
     def do_EHLO(self, name):
         self.helo = re.sub(r"[^!-~]", "?", name)[:255]
@@ -189,28 +189,28 @@ class Server:
 
     def do_MAIL(self, argument):
         if self.transaction or not self.helo:
-            return self.mistake()
+            return self.bad_command()
         if not (path := _PATH.fullmatch(argument)):
-            return self.mistake()
+            return self.bad_command()
         self.transaction = Transaction(path[1], path[2] or "")
         return "250 2.1.0 Ok"
 
     def do_RCPT(self, argument):
         if not self.transaction:
-            return self.mistake()
+            return self.bad_command()
         if not (path := _PATH.fullmatch(argument)):
-            return self.mistake()
+            return self.bad_command()
         if (reply := self.check_recipient(path[1])).startswith("2"):
             self.transaction.recipients.append(path[1])
         return reply
 
     def do_DATA(self, _):
         if not self.transaction or not self.transaction.recipients:
-            return self.mistake()
-        self.say("354 Go on")
+            return self.bad_command()
+        self.send_reply("354 Go on")
         content = self._read_content()
         try:
-            return self.take(content)
+            return self.handle_message(content)
         except OSError as error:
             log.error("message not stored: %s", error)
             return "452 4.3.1 Cannot store the message"

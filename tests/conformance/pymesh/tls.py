@@ -33,7 +33,7 @@ def _generate():
     return secret + builder.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
-def keep_secret(path, generate):
+def load_or_create_secret(path, generate):
     """Returns the contents of a private file, creating it with `generate` if it is missing."""
     if not os.path.exists(path):
         with open(path, "xb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
@@ -47,7 +47,7 @@ class Key:
 
     def __init__(self, path):
         self.path = str(path)
-        self.pin = pin_of(x509.load_pem_x509_certificate(keep_secret(path, _generate)))
+        self.pin = pin_of(x509.load_pem_x509_certificate(load_or_create_secret(path, _generate)))
 
 
 def connect(connection, own_key=None, server_name=None):
