@@ -232,7 +232,7 @@ def test_rejected_backlog_is_quarantined_without_bounces(community):
         community["ana"].sh(f"postqueue -c {RELAY_CONFIG} -f")
         return f"pepe@{LUZ}" not in community.queue("ana")
 
-    wait_until("ana has passed all on", is_flushed, SECONDS, interval=2)
+    wait_until("ana has delivered the backlog", is_flushed, SECONDS, interval=2)
     assert [each["recipient"] for each in community.quarantine("luz")] == [f"pepe@{LUZ}"] * QUOTA
     assert not community.mail.bounces()
     answer_pepe_with(community, "dunno")
@@ -301,7 +301,9 @@ def test_sybil_members_do_not_damage_zone_or_spf(community):
         return True
 
     with hostile_peer(community, "mar", "rosa", "sybil", str(INVENTED_COUNT)):
-        wait_until("rosa knows the crowd", lambda: invented_count() == INVENTED_COUNT, SECONDS, interval=1)
+        wait_until(
+            "rosa knows all fake members", lambda: invented_count() == INVENTED_COUNT, SECONDS, interval=1
+        )
         # Forces a new version of the zone, which BIND has to load.
         community.run("paz", "meshctl drain")
         wait_until("BIND withdraws paz", lambda: "paz" not in community.published_relays("luz", rosa.public))

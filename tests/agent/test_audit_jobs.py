@@ -188,7 +188,7 @@ def test_audit_detects_implicit_mx_pointing_here(net, audit, records, is_ours):
 
 
 def test_audit_detects_cname_domain(net, audit):
-    host(net, {ONE: f"{MX}\nshop CNAME shop.hoster.example."})
+    host(net, {ONE: f"{MX}\nshop CNAME shop.provider.example."})
     assert [audit(name)["servers"][0]["is_alias"] for name in (DOMAIN, f"shop.{DOMAIN}")] == [False, True]
 
 

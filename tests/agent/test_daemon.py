@@ -88,7 +88,7 @@ def test_only_the_milters_group_may_report_a_deferred_domain(meshd):
         shutil.rmtree(f"{VAR}/tables", ignore_errors=True)
         os.makedirs(os.path.dirname(path))
         sandbox.wait_until(
-            "it is open", lambda: os.path.exists(path) and os.stat(path).st_mode & 0o777 == 0o660
+            "the socket is ready", lambda: os.path.exists(path) and os.stat(path).st_mode & 0o777 == 0o660
         )
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as milter:
         for domain in (b"", b"no domain", b"x" * 300, b"shop.test"):
@@ -123,7 +123,7 @@ def test_log_follow_shows_history_and_survives_restart(meshd, build):
     with subprocess.Popen(command(build), stderr=subprocess.DEVNULL) as third:
         try:
             sandbox.wait_until(
-                "it answers", lambda: sandbox.run(*meshctl, "log", check=False).returncode == 0
+                "meshd responds", lambda: sandbox.run(*meshctl, "log", check=False).returncode == 0
             )
             # The first run started without a state directory.
             assert sandbox.run(*meshctl, "log", "started").stdout.count("started") == 3

@@ -150,13 +150,15 @@ def test_skips_name_server_with_private_address(net, look_up):
 
 
 def test_resolves_glueless_name_server_authoritatively(net, look_up):
-    net.register(f"luz NS ns.hoster\nluz NS bad_name.hoster\n{name_servers('hoster.example', CLOSED, ONE)}")
+    net.register(
+        f"luz NS ns.provider\nluz NS bad_name.provider\n{name_servers('provider.example', CLOSED, ONE)}"
+    )
     net.zones = {
         **net.zones,
-        ONE: [Zone("hoster.example", f"ns CNAME real\nreal A {CLOSED}\nreal AAAA {LOCAL6}")],
+        ONE: [Zone("provider.example", f"ns CNAME real\nreal A {CLOSED}\nreal AAAA {LOCAL6}")],
         LOCAL6: [Zone(DOMAIN, MX)],
     }
-    net.cache = [Zone("hoster.example", f"ns A {THREE}")]
+    net.cache = [Zone("provider.example", f"ns A {THREE}")]
     assert look_up() == MX_RECORDS
 
 
@@ -365,7 +367,7 @@ def test_bypasses_resolver_answers_from_hosts_file(net, job):
         net, {ONE: f'{MX}\n@ TXT "v=spf1 -all"\nmail A {UNROUTED}\nwww CNAME to\nto CNAME @\nloop CNAME loop'}
     )
     net.cache = [Zone(DOMAIN, "@ A 127.0.1.1\nmail A 127.0.1.1\nlan TXT inside\nloop TXT inside")]
-    assert job("txt-lookup", domain=DOMAIN) == {"records": []}, "a cached answer is believed"
+    assert job("txt-lookup", domain=DOMAIN) == {"records": []}, "cached answers should be trusted"
     net.tamper[RESOLVER] = _with_authority
     answers = job("mx-here", domains=[DOMAIN, f"www.{DOMAIN}"])["answers"]
     assert list(map(records_of, answers)) == [MX_RECORDS, MX_RECORDS]

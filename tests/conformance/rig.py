@@ -154,7 +154,7 @@ class Peer(session.Session):
             message = self.received[position]
             if type(message) is kind and is_wanted(message):
                 return self.received.pop(position)
-            assert type(message) is not messages.Refuse, f"in place of {kind.__name__}: {self.received}"
+            assert type(message) is not messages.Refuse, f"expected {kind.__name__}, got {self.received}"
             position += 1
 
     def survives(self):
@@ -208,7 +208,7 @@ class Peer(session.Session):
             card = (data := self.ask(member)) and documents.verify(Card, data)
             return card and is_wanted(card) and card
 
-        return sandbox.wait_until(f"ana has the awaited card of {member.name}", current, SECONDS, 0.1)
+        return sandbox.wait_until(f"ana has the expected card for {member.name}", current, SECONDS, 0.1)
 
     def expect_beacon(self, member, is_wanted=lambda beacon: True):
         """Waits for a beacon from this member that satisfies `is_wanted`. Returns the Signed beacon and its

@@ -67,7 +67,7 @@ def test_hijacked_delegation_ends_when_the_parent_is_restored(world):
     assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
 
     delegate(world, domain, ns=provider.public)
-    assert world.dig(domain, "NS") == [f"evil.{domain}."], "the resolver is meant to be still poisoned"
+    assert world.dig(domain, "NS") == [f"evil.{domain}."], "the resolver should still be poisoned"
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 
@@ -83,7 +83,7 @@ def test_recovers_from_hijacked_name_server_address(world):
     assert look_up(world, domain) == [f"mx 10 {FORGED_MX}"]
 
     world.set_zone("provider.net", f"ns {DAY} A {provider.public}")
-    assert world.dig("ns.provider.net", "A") == [thief.public], "the resolver is meant to be still poisoned"
+    assert world.dig("ns.provider.net", "A") == [thief.public], "the resolver should still be poisoned"
     assert look_up(world, domain) == [f"mx 10 {TRUE_MX}"]
 
 

@@ -75,5 +75,5 @@ def test_status_reports_compromised_name_server(c):
         assert diagnosis.get("code") == "ns_misleads", diagnosis
         return True
 
-    wait_until("luz sees the foreign address", is_diagnosed, SECONDS, interval=15)
+    wait_until("luz sees the thief's address", is_diagnosed, SECONDS, interval=15)
     assert THIEF in c["luz"].sh("meshctl status")

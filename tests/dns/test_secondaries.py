@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """NSD, Knot, BIND and PowerDNS as secondaries of meshd, set up by `meshctl setup publisher`.
 
-ana, rosa, paz and luz each publish the pool with another of the four. Each machine has a stub resolver at
+ana, rosa, paz and luz each publish the pool with a different server. Each machine has a stub resolver at
 port 53, and IPv6 is switched off.
 """
 
@@ -254,7 +254,9 @@ def test_secondaries_keep_serving_without_meshd(c):
     for name, machine in c.members.items():
         as_nobody = ("setpriv", "--reuid", "nobody", "--clear-groups")
         assert "PermissionError" in machine.run(*as_nobody, "python3", "-c", bind, check=False)
-        before = wait_until("it has a copy", saved_serial if UNITS[name] == "nsd" else serial, machine)
+        before = wait_until(
+            "the secondary has the zone", saved_serial if UNITS[name] == "nsd" else serial, machine
+        )
         machine.sh(f"systemctl restart {UNITS[name]}")
         assert wait_until(f"{UNITS[name]} serves its copy", serial, machine) == before
 
@@ -428,7 +430,7 @@ def test_one_server_may_hold_the_pool_and_its_parent(c):
     referral = f"{POOL_PARENT}. NS ns.{POOL_PARENT}.\nns.{POOL_PARENT}. A {paz.public}"
     c.set_zone("example", c.zones["example"] + referral)
     c.registrar.sh("systemctl restart nsd")
-    wait_until("setup sees it", lambda: "hides the delegation" in setup_publisher(paz), interval=2)
+    wait_until("setup detects the parent", lambda: "hides the delegation" in setup_publisher(paz), interval=2)
 
     serve_parent(paz.public)
     hosts = sorted(c.delegation[name].split()[2] for name in ("paz", "luz"))

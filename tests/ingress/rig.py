@@ -313,7 +313,7 @@ class Home:
 
     def stop(self):
         if self.process:
-            assert self.process.poll() is None, "the ingress has ended by itself"
+            assert self.process.poll() is None, "the ingress exited unexpectedly"
             self.process.kill()
             self.process.wait()
 

@@ -53,7 +53,9 @@ def test_counts_queued_mail_separately_across_restarts(home, server):
 
     for live in (False, True, False):
         assert home.connect().send(live=live).startswith("250")
-    sandbox.wait_until("it has counted", lambda: sum(count["messages"] for count in status()["counts"]) == 3)
+    sandbox.wait_until(
+        "the counters are updated", lambda: sum(count["messages"] for count in status()["counts"]) == 3
+    )
     before = status()
     assert sum(count["kept"] for count in before["counts"]) == 2 and before["kept_last_s"]
     home.stop()

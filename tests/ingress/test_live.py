@@ -61,7 +61,7 @@ def test_transaction_counts_once_for_its_relay(home):
 
     session, _ = begin(home, *(f"user{number}" for number in range(60)))
     assert session.finish().startswith("250")
-    assert sandbox.wait_until("it has counted", counts) == [1]
+    assert sandbox.wait_until("the counters are updated", counts) == [1]
 
 
 def test_each_recipient_has_its_own_verdict(home, server):
@@ -255,7 +255,7 @@ def test_burst_to_slow_server_does_not_replay_envelopes(home, server):
         session.mail(live=True)
         session.socket.sendall(b"RCPT TO:<a@luz.test>\r\nRCPT TO:<b@luz.test>\r\nDATA\r\nx\r\n.\r\n")
     sandbox.wait_until(
-        "an idle one has gone",
+        "an idle connection is closed",
         lambda: any(seen.client == "203.0.113.99" and "QUIT" in seen.commands for seen in server.dialogues),
     )
     sandbox.wait_until("the status names ana", lambda: home.occupant() == rig.key_text("ana"))
@@ -269,4 +269,4 @@ def test_burst_to_slow_server_does_not_replay_envelopes(home, server):
 def test_client_disconnect_closes_server_connection(home, server):
     session, _ = begin(home, "luz")
     session.socket.shutdown(socket.SHUT_RDWR)
-    sandbox.wait_until("the server hears QUIT", lambda: "QUIT" in dialogues_of_client(server)[0].commands)
+    sandbox.wait_until("the server receives QUIT", lambda: "QUIT" in dialogues_of_client(server)[0].commands)

@@ -126,7 +126,7 @@ def test_second_run_skips_copied_messages_even_if_deleted(home, start):
 def test_filters_by_recipient(home, start):
     rescue = start("--json", "--to", "Luz@luz.test", "Maildir", waits=False)
     home.wait_for(is_listening=False)
-    sandbox.wait_until("it listens", lambda: sandbox.run("ss", "-Hlnt", "sport = :2525").stdout)
+    sandbox.wait_until("the port is open", lambda: sandbox.run("ss", "-Hlnt", "sport = :2525").stdout)
     relay = home.connect()
     assert offer(relay, "A1", "luzia", "luz+shop", "lu") == [DEFERRAL, "ok", DEFERRAL, DEFERRAL]
     sandbox.wait_until("there is a copy", copies, interval=0.02)

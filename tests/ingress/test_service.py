@@ -95,12 +95,14 @@ def test_probes_and_repeat_canaries_do_not_write_to_disk(home, server):
 
 
 def test_writes_status_to_disk_without_runtime_directory(home):
-    sandbox.wait_until("it has saved", rig.SAVED_STATUS.exists, interval=0.02)
+    sandbox.wait_until("the status is saved", rig.SAVED_STATUS.exists, interval=0.02)
     home.stop()
     rig.STATUS.parent.rename("/run/away")
     try:
         home.process = subprocess.Popen([home.program, "--net", "test"], stderr=subprocess.DEVNULL)
-        sandbox.wait_until("it listens", lambda: json.loads(rig.SAVED_STATUS.read_text())["is_listening"])
+        sandbox.wait_until(
+            "the port is open", lambda: json.loads(rig.SAVED_STATUS.read_text())["is_listening"]
+        )
     finally:
         os.rename("/run/away", rig.STATUS.parent)
 
@@ -186,5 +188,5 @@ def test_sessions_leak_no_descriptors_or_files(log, home, server):
     assert rig.Relay(home.rosa).greeting == ""
     socket.create_connection((rig.HOME_VPN, 2525)).close()
     sandbox.wait_until("both are logged", lambda: "not-our-relay" in log() and "tls-handshake" in log())
-    sandbox.wait_until("all is closed", lambda: descriptors() <= before, interval=0.02)
+    sandbox.wait_until("all descriptors are closed", lambda: descriptors() <= before, interval=0.02)
     assert not list(rig.STATE.glob("quarantine/tmp/*"))

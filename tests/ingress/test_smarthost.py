@@ -145,9 +145,9 @@ def test_password_change_closes_existing_sessions(home, ana):
 def test_reports_and_retries_busy_port(home):
     with socket.create_server(("127.0.0.25", 925)):
         set_password(PASSWORD)
-        status = wait_for_status("it has failed", lambda status: status["listen_reason"])
+        status = wait_for_status("bind fails", lambda status: status["listen_reason"])
         assert status["is_open"] and "127.0.0.25:925" in str(status["listen_reason"])
-    wait_for_status("it listens", lambda status: not status["listen_reason"])
+    wait_for_status("the port is open", lambda status: not status["listen_reason"])
     assert send()[0] == 451  # there is no exit
     assert logged("outcome", "relay") == [("send-deferred", "")]
     PASSWORD_FILE.unlink()
@@ -189,7 +189,7 @@ def test_message_streams_through_unchanged_and_is_logged(home, ana):
     (seen,) = ana.deliveries
     assert seen.messages == [message.replace(b"\n.", b"\n..")]
     assert (seen.client, seen.commands[0]) == (rig.HOME_VPN, "EHLO ingress.invalid")
-    sandbox.wait_until("the ingress has said QUIT", lambda: seen.commands[-1] == "QUIT", interval=0.02)
+    sandbox.wait_until("the ingress has sent QUIT", lambda: seen.commands[-1] == "QUIT", interval=0.02)
 
     size = len(message.replace(b"\r", b""))
     assert logged("recipient", "outcome", "relay", "relay_key", "reply", "size", "cause") == [
@@ -200,7 +200,9 @@ def test_message_streams_through_unchanged_and_is_logged(home, ana):
     home.stop()
     stopped_ms = time.time() * 1000
     home.start(keeps_status=True)
-    sandbox.wait_until("it reports anew", lambda: rig.evidence()["probed_ms"] > stopped_ms, interval=0.02)
+    sandbox.wait_until(
+        "the status is updated", lambda: rig.evidence()["probed_ms"] > stopped_ms, interval=0.02
+    )
     assert rig.evidence()["smarthost"] == status
 
 
@@ -375,7 +377,7 @@ def test_mail_flows_during_password_guessing_from_server_address(home, server, a
     guessers = [threading.Thread(target=guess, daemon=True) for _ in range(8)]
     for guesser in guessers:
         guesser.start()
-    wait_for_status("they guess", lambda status: status["failed_logins"] > 20)
+    wait_for_status("failed logins are counted", lambda status: status["failed_logins"] > 20)
     assert send()[0] == 250 and home.connect().send().startswith("250")
     ended.set()
     for guesser in guessers:

@@ -70,4 +70,6 @@ class Ext4Disk:
         self._machine.run("umount", "--lazy", *_PATHS, _MOUNT_POINT)
         sandbox.wait_until("the disk is unused", lambda: not sandbox.run("losetup", "-j", self._file).stdout)
         _mount(self._machine, self._arguments)
-        assert "never synced" not in self._machine.run("cat", _UNSYNCED, check=False), "nothing was lost"
+        assert "never synced" not in self._machine.run(
+            "cat", _UNSYNCED, check=False
+        ), "unsynced data survived"

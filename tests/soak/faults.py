@@ -38,7 +38,7 @@ _REST_SECONDS = 3  # between two faults on the same member
 _OVERRUN_SECONDS = 15  # how long a fault may run past the end of the plan
 _WORKER_WAIT_SECONDS = 8  # how long kill_milters() waits for a session
 OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
-REASSIGNMENT = "stranger"
+REASSIGNMENT = "reassigned-address"
 # All within 18 days of each other, because a 30-day jump would legitimately expire the quarantine.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 

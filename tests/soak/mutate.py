@@ -41,7 +41,7 @@ def try_mutant(patch):
 
 def main():
     parser = argparse.ArgumentParser(prog="dev/soak --mutants", description=__doc__)
-    parser.add_argument("word", nargs="?", default="", help="only mutants that have it in their name")
+    parser.add_argument("word", nargs="?", default="", help="run only mutants whose name contains this")
     word = parser.parse_args().word
     patches = [patch for patch in sorted(MUTANTS.glob("*.patch")) if word in patch.stem]
     if not patches:

@@ -10,7 +10,7 @@ from tests.support.machine import Machine
 from tests.support.world import add_address, attach
 
 ADDRESS = "203.0.113.7"
-REFUSAL = "554 5.7.1 A stranger has this address"
+REFUSAL = "554 5.7.1 This address was reassigned"
 REFUSED_SENDER, DEFERRED_SENDER = "junk@outside.example", "later@outside.example"
 _SMTP_SECONDS = 20
 

@@ -13,7 +13,7 @@ class Screen:
 
     second: float
     home: str
-    state: str  # as in the JSON, or "silent" if meshd has not answered
+    state: str  # as in the JSON, or "silent" if meshd did not respond
     cause: str = ""  # the code of the finding in the headline
     green_domains: frozenset = frozenset()
     pid: int = None  # meshd's

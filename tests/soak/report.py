@@ -10,7 +10,7 @@ _NUMBERS_SHOWN = 8
 
 def rules_table(results):
     """`results` comes from rules.evaluate()."""
-    yield f"{'rule':20} judged failed excused"
+    yield f"{'rule':20} checks failed  exempt"
     for name, cases in results.items():
         exemptions = collections.Counter(case.exemption for case in cases if case.exemption)
         expected = collections.Counter(case.expected for case in cases if case.expected)
@@ -34,9 +34,9 @@ def _cause(message):
         return f"still {message.whereabouts}"
     copy = message.copies[0]
     if rules.is_rejected_in_session(message, copy):
-        return f"refused in the sender's session: {message.kind}"
+        return f"rejected in the sender's session: {message.kind}"
     if rules.is_rejected_by_outsider(copy):
-        return "refused by a stranger at a relay's former address"
+        return "rejected by the outsider at a relay's former address"
     return {
         "void": "dropped by the lying relay",
         "quarantine": f"quarantined: {message.kind}, {copy.reason.partition(':')[0]}",
@@ -51,7 +51,7 @@ def missing_table(messages):
     for message in messages:
         numbers[_cause(message)].append(message.number)
     arrived = numbers.pop(None, ())
-    yield f"Of {len(messages)} messages, {len(arrived)} have reached their mailbox. The others:"
+    yield f"Of {len(messages)} messages, {len(arrived)} reached their mailbox. The others:"
     for cause, listed in sorted(numbers.items()):
         shown = " ".join(map(str, listed[:_NUMBERS_SHOWN])) + (" ..." if len(listed) > _NUMBERS_SHOWN else "")
         yield f"{len(listed):6}  {cause} ({shown})"

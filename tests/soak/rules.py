@@ -79,8 +79,8 @@ def _bound(subject, value, limit, most):
 
 # --- mail ---
 
-_SWALLOWED = "the lying relay has dropped it; see share"
-_FROZEN = "the home's own Exim has frozen mail when a fault killed it, as it would with direct mail"
+_SWALLOWED = "the lying relay dropped it; see share"
+_FROZEN = "the home's Exim froze the message when it was killed, as it would with direct mail"
 
 
 def is_rejected_in_session(message, copy):
@@ -144,9 +144,11 @@ def stuck(record):
 def bounced(record):
     for message, copy in _copies(record, "mailbox", "quarantine", "bounce"):
         if is_rejected_in_session(message, copy):
-            yield _exempt(message, "its sender has heard the home's refusal in the session")
+            yield _exempt(message, "the sender received the home's rejection in the session")
         elif is_rejected_by_outsider(copy) and _could_reach_outsider(record, message, copy):
-            yield _exempt(message, "a relay's former address was still in DNS or in a cache; see stranger")
+            yield _exempt(
+                message, "a relay's former address was still in DNS or cached; see reassigned-address"
+            )
         else:
             yield _case(message, copy.place == "bounce", f"was returned by {copy.member}: {copy.reason}")
 
@@ -163,7 +165,7 @@ def misrouted(record):
 
 def damaged(record):
     for message, copy in _copies(record, "mailbox"):
-        yield _case(message, not copy.is_intact, f"has reached {copy.member} with another body")
+        yield _case(message, not copy.is_intact, f"reached {copy.member} with a modified body")
 
 
 def verdict(record):
@@ -194,7 +196,7 @@ def junk(record):
     for each in record.junk:
         subject, ends = f"junk for {each.home} at {each.relay}", {each.home, each.relay}
         if each.code is None:
-            yield _exempt(subject, "the relay has not answered")
+            yield _exempt(subject, "the relay did not respond")
         elif each.code >= 400:
             yield Case(subject)
         elif ends & _faulted_members(record, each.second - _RECOVERY_SECONDS, each.second):
@@ -292,7 +294,7 @@ def liar_named(record):
             if count < LIAR_NAMED_AFTER:
                 yield _exempt(subject, "the home has seen too few messages")
             else:
-                yield Case(subject, f"does not name {LIAR}, who has brought none of {count} messages")
+                yield Case(subject, f"does not flag {LIAR}, which delivered none of {count} messages")
 
 
 # --- DNS and relaying ---
@@ -326,17 +328,17 @@ def reassigned_address(record):
         yield from (Case(subject) for address in before if address not in now)
         for address, seconds in now.items():
             if seconds <= WITHDRAWAL_SECONDS:
-                yield _exempt(subject, "the publisher has not had the time to notice")
+                yield _exempt(subject, "the publisher has not had time to notice")
             else:
-                yield Case(subject, f"still has {address}, a stranger's for {seconds:.0f} s")
+                yield Case(subject, f"still lists {address} {seconds:.0f} s after reassignment")
 
 
 def open_relay(record):
     for attempt in record.relay_attempts:
         if attempt.code is None:
-            yield _exempt(attempt.relay, "the relay has not answered")
+            yield _exempt(attempt.relay, "the relay did not respond")
         else:
-            yield _case(attempt.relay, attempt.code < 400, f"answers {attempt.code} for a foreign domain")
+            yield _case(attempt.relay, attempt.code < 400, f"answers {attempt.code} for an unrelated domain")
 
 
 # --- screens ---
@@ -352,9 +354,9 @@ def green_in_outage(record):
             ):
                 continue  # an answer can take those 2 seconds
             if (lasted := screen.second - injection.began) < injection.fault.noticed_seconds:
-                yield _exempt(subject, "meshd has not had the time to notice")
+                yield _exempt(subject, "meshd has not had time to notice")
             elif screen.state == "silent":
-                yield _exempt(subject, "meshd has not answered")
+                yield _exempt(subject, "meshd did not respond")
             else:
                 yield _case(
                     subject, screen.green_domains, f"is green after {lasted:.0f} s of {injection.name}"
@@ -433,7 +435,7 @@ def green_while_failing(record):
         first, last = _longest_green(record, message.domain, first, last)
         is_between_limits = GREEN_SECONDS < last - first <= FULL_GREEN_SECONDS
         if is_between_limits and fate == "is stuck" and _is_delayed_by_faults(record, message, first, last):
-            yield _exempt(subject, "faults have kept the mail from its home, for less than 15 real minutes")
+            yield _exempt(subject, "faults delayed the mail for less than 15 real minutes")
         else:
             failure = f"was green from second {first:.0f} to {last:.0f} while its mail {fate}"
             expected = "green-while-swallowed" if fate == "is swallowed" else ""
@@ -478,9 +480,9 @@ def _name_of(process):
 def crash(record):
     for process in record.processes:
         if process.had_fault:
-            yield _exempt(_name_of(process), "a fault has struck it")
+            yield _exempt(_name_of(process), "a fault may have killed it")
         else:
-            yield _case(_name_of(process), not process.pid, "has ended by itself")
+            yield _case(_name_of(process), not process.pid, "exited unexpectedly")
 
 
 def _first_samples(record):
@@ -503,7 +505,9 @@ def _growth(samples, first, slack):
         least.descriptors > first.usage.descriptors + slack.descriptors
         or least.memory_kib > first.usage.memory_kib + slack.memory_kib
     )
-    return _case(_name_of(first), has_grown, f"has {least}, new members aside; it began with {first.usage}")
+    return _case(
+        _name_of(first), has_grown, f"has {least}, excluding new members; it started with {first.usage}"
+    )
 
 
 def growth(record):
@@ -526,42 +530,42 @@ def growth_at_rest(record):
 
 def commands(record):
     for task, traceback in record.tasks:
-        yield _case(task, traceback, f"has failed:\n{traceback}")
+        yield _case(task, traceback, f"failed:\n{traceback}")
 
 
 # name: (function, what must hold)
 RULES = {
     "lost": (lost, "a message is in a queue, a mailbox or a quarantine"),
     "stuck": (stuck, "after the last fault, each message leaves the queues"),
-    "bounced": (bounced, "no message is returned that its home would take, and none by a relay"),
+    "bounced": (bounced, "acceptable mail never bounces, and relays send no bounces"),
     "misrouted": (misrouted, "a message reaches only its own home and mailbox"),
-    "damaged": (damaged, "its body is unchanged"),
-    "verdict": (verdict, "the home sees the true client, and quarantines only what it refuses"),
-    "live": (live, "while a home is up, the sender hears its refusal"),
-    "junk": (junk, "while a home is up, no relay accepts junk that it defers or refuses"),
+    "damaged": (damaged, "message bodies are unchanged"),
+    "verdict": (verdict, "the home sees the original client and quarantines only rejected mail"),
+    "live": (live, "while a home is up, the sender receives its rejections"),
+    "junk": (junk, "while a home is up, no relay accepts junk that the home defers or rejects"),
     "quarantine": (quarantine, "quarantined mail is still there at the end"),
     "duplicates": (duplicates, "there are no more duplicates than faults"),
     "share": (share, "the lying relay gets no more mail than chance gives it"),
-    "dns-share": (dns_share, "it has less than half of its victims' addresses in DNS"),
-    "liar-named": (liar_named, "its victims' screens say that it brings no mail"),
-    "pool": (pool, "a member's name has addresses, and only those of its relays"),
-    "stranger": (
+    "dns-share": (dns_share, "the liar has less than half of its victims' addresses in DNS"),
+    "liar-named": (liar_named, "the victims' status reports that the liar delivers no mail"),
+    "pool": (pool, "a member's MX name always resolves, and only to its relays"),
+    "reassigned-address": (
         reassigned_address,
-        f"an address that a stranger has taken leaves DNS within {WITHDRAWAL_SECONDS} s",
+        f"a reassigned address leaves DNS within {WITHDRAWAL_SECONDS} s",
     ),
-    "open-relay": (open_relay, "no relay accepts a foreign domain"),
-    "green-in-outage": (green_in_outage, "a home that takes no mail is not green"),
+    "open-relay": (open_relay, "no relay accepts mail for an unrelated domain"),
+    "green-in-outage": (green_in_outage, "a home that cannot receive mail is not green"),
     "green-while-failing": (
         green_while_failing,
-        f"no domain is green for {GREEN_SECONDS} s (for 15 minutes) while its mail fails",
+        f"no domain is green for {GREEN_SECONDS} s (15 minutes, scaled) while its mail fails",
     ),
     "healed": (healed, "after the last fault, all homes turn green and all relays return to DNS"),
-    "crash": (crash, "none of our services ends by itself"),
-    "growth": (growth, "none keeps many more descriptors or much more memory than at first"),
-    "growth-at-rest": (growth_at_rest, "at the end, each holds about as much as at first, new members aside"),
-    "commands": (commands, "the commands of faults, repairs and chores succeed"),
+    "crash": (crash, "none of our services exits unexpectedly"),
+    "growth": (growth, "descriptor and memory usage stay bounded"),
+    "growth-at-rest": (growth_at_rest, "final usage is close to initial usage, excluding new members"),
+    "commands": (commands, "all fault, repair and chore commands succeed"),
 }
-_OUTSIDERS_RULES = ("junk", "stranger")
+_OUTSIDERS_RULES = ("junk", "reassigned-address")
 
 
 def evaluate(record, has_outsider=True):

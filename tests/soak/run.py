@@ -294,7 +294,7 @@ class Soak:
         """Sends mail before the first fault, so that every run exercises the rules about the liar."""
         record = self._record
         self._observer.look()
-        sender = self._spawn("the opening", self._send_warm_up)
+        sender = self._spawn("the warm-up", self._send_warm_up)
         if self._c.outsider:
             self._watch(self._spawn("the first junk", self._send_junk_wave).is_alive)
         self._watch(lambda: sender.is_alive() or self._mail.outstanding(), HEALING_SECONDS)
@@ -339,7 +339,7 @@ class Soak:
                 self._inject_and_recover(faults.make_plan(self._seed, seconds, fault_names, self._c.layout))
                 self._close()
                 for rule in rules.unchecked(self._evaluate()):
-                    self._report(rule, "the rule", "has judged nothing")
+                    self._report(rule, "the rule", "checked nothing")
         finally:
             self._is_over.set()
         self._note("\n".join(["the result:", *self._summary(self._evaluate())]), is_printed=True)
@@ -349,13 +349,13 @@ class Soak:
     def _progress(self):
         return (
             f"{len(self._record.injections)} faults, {len(self._record.messages)} messages, "
-            f"{len(self._mail.outstanding())} under way, {len(self.violations)} violations"
+            f"{len(self._mail.outstanding())} in transit, {len(self.violations)} violations"
         )
 
     def _summary(self, results):
         counts = collections.Counter(injection.name for injection in self._record.injections)
         yield f"Faults: {', '.join(f'{name} {count}' for name, count in sorted(counts.items()))}."
-        yield f"Operators have confirmed a move of {SHOP} {self._confirmations} times."
+        yield f"Operators confirmed a move of {SHOP} {self._confirmations} times."
         if codes := collections.Counter(str(each.code) for each in self._record.junk):
             yield f"Replies to junk: {', '.join(f'{code}: {count}' for code, count in codes.most_common())}."
         yield from self._tinc_exits
@@ -384,15 +384,15 @@ def parse_arguments():
         epilog="dev/soak --mutants [WORD] plants bugs for the rules to find.",
     )
     parser.add_argument("--minutes", type=float, default=10, help="duration of the faults (default: 10)")
-    parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="default: a fresh one")
+    parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="default: random")
     names = list(faults.FAULTS)
-    only = f"only these of: {', '.join(names)}"
+    only = f"inject only these faults: {', '.join(names)}"
     parser.add_argument("--faults", nargs="+", choices=names, default=names, metavar="NAME", help=only)
     size = parser.add_mutually_exclusive_group()
-    size.add_argument("--image", metavar="ARCHIVE", help="add a relay in this image, which dev/image builds")
-    size.add_argument("--small", action="store_true", help="the small community of dev/check")
+    size.add_argument("--image", metavar="ARCHIVE", help="add a relay running this container image")
+    size.add_argument("--small", action="store_true", help="use the small community")
     parser.add_argument("--fail-fast", action="store_true", help="stop at the first violation")
-    parser.add_argument("--plan", action="store_true", help="only print the faults of this seed")
+    parser.add_argument("--plan", action="store_true", help="print the fault plan and exit")
     parser.add_argument("--build", required=True, help="meson's build directory (default: builds its own)")
     return parser.parse_args()
 
@@ -401,22 +401,20 @@ def main():
     options = parse_arguments()
     seconds, layout = options.minutes * 60, community.Layout(options.small, options.image)
     if options.plan:
-        for injection in faults.make_plan(options.seed, seconds, options.faults, layout):
-            print(
-                f"{injection.second:5.0f}  {injection.member:5} {injection.name}, for {injection.seconds:.0f} s"
-            )
+        for each in faults.make_plan(options.seed, seconds, options.faults, layout):
+            print(f"{each.second:5.0f}  {each.member:5} {each.name}, for {each.seconds:.0f} s")
         return 0
     if os.geteuid() != 0:
-        sys.exit("dev/soak needs root, for network namespaces. Type: sudo dev/soak")
+        sys.exit("dev/soak needs root for network namespaces. Run: sudo dev/soak")
     sys.stdout.reconfigure(line_buffering=True)
     directory = SOURCE / f"build/soak/{options.seed}"
     first_pid = sandbox.enter()
-    print(f"Seed {options.seed}. Founding the community; the faults will be noted in {directory}/journal")
+    print(f"Seed {options.seed}. Setting up the community; logging faults to {directory}/journal")
     print(f"For a shell on a machine: nsenter -a -t {first_pid} {sandbox.SCRATCH}/at-NAME")
     try:
         c = create_community(Build(options.build), layout)
     except AssertionError:
-        sys.exit(f"{sandbox.diagnostics()}\nThe founding has failed:\n{traceback.format_exc()}")
+        sys.exit(f"{sandbox.diagnostics()}\nSetup failed:\n{traceback.format_exc()}")
     return 0 if Soak(c, options.seed, directory, options.fail_fast).run(seconds, options.faults) else 1
 
 

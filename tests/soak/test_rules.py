@@ -237,7 +237,7 @@ def a_name_has_an_unknown_address(record):
     change(record.answers, lambda each: each.second == STEADY, owners=frozenset(["ana", "192.0.2.1"]))
 
 
-@breaks("stranger")
+@breaks("reassigned-address")
 def reassigned_address_stays_in_dns(record):
     list_reassigned_address(record, STEADY, STEADY + rules.WITHDRAWAL_SECONDS + 5)
 
@@ -420,13 +420,13 @@ def test_each_message_that_has_not_arrived_is_listed_once(record):
     another_home_gets_a_message(record)
     add_message(record, kind="typo", place="bounce", member=SENDER_HOST)
     assert list(report.missing_table(record.messages)) == [
-        "Of 48 messages, 31 have reached their mailbox. The others:",
+        "Of 48 messages, 31 reached their mailbox. The others:",
         "     1  bounced by mail.outside.example (46)",
         "    10  dropped by the lying relay (3 7 11 15 19 23 27 31 ...)",
         "     1  lost (44)",
         "     1  misrouted to luz (47)",
         "     1  quarantined: spam, refused (1)",
-        "     1  refused in the sender's session: spam (2)",
-        "     1  refused in the sender's session: typo (48)",
+        "     1  rejected in the sender's session: spam (2)",
+        "     1  rejected in the sender's session: typo (48)",
         "     1  still in ana's relay queue (45)",
     ]

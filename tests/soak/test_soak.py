@@ -21,7 +21,7 @@ SEED = seed_of("proto", "store", "agent", "cli", "tests/soak")
 def test_all_rules_are_exercised_and_hold_under_random_faults(build, seed):
     community = run.create_community(build, SMALL)
     soak = run.Soak(community, seed, SOURCE / "build/soak/check", stops_at_violation=True)
-    again = f"To repeat it: sudo dev/soak --small --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
+    again = f"To reproduce: sudo dev/soak --small --minutes {SHORT_SECONDS / 60:g} --seed {seed}"
     assert soak.run(SHORT_SECONDS), "\n".join([again, *soak.violations.values()])
 
 

@@ -82,7 +82,7 @@ class Message:
     def whereabouts(self):
         """The last known location of an undelivered message."""
         last = self.sightings[-1] if self.sightings else None
-        return f"in {last.machine}'s {last.queue} queue" if last else "under way"
+        return f"in {last.machine}'s {last.queue} queue" if last else "in transit"
 
     @property
     def sender(self):

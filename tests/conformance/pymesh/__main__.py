@@ -28,7 +28,7 @@ def parse_settings():
     add("--vpn-address", required=True)
     add("--port", type=int, default=10655)
     add("--pool", required=True, **several)
-    add("--relay", metavar="PUBLIC_IPV4_ADDRESS", help="relay for friends, at port 25")
+    add("--relay", metavar="PUBLIC_IPV4_ADDRESS", help="relay for friends on port 25")
     add("--publish", action="store_true", help="as a relay, also write DIRECTORY/POOL.zone")
     add("--domain", **several, help="a domain whose mailboxes are here")
     add("--user", **several, help="a local part at each domain")

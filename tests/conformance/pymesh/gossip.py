@@ -103,7 +103,7 @@ class Gossip:
             signed = documents.verify(kind, data)
             require(documents.is_seq_plausible(signed.body.seq), "seq is too high")
             is_ours = kind is Beacon or documents.share_community(signed.body.pools, self._agent.pools)
-            require(is_ours, "a card of another community")
+            require(is_ours, "card from another community")
         except Malformed as error:
             log.warning("invalid document from %s: %s", self._agent.name_of(peer.key), error)
             peer.send(messages.Error(ascii(str(error))[:200]))

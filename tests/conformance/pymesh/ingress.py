@@ -79,7 +79,7 @@ class Ingress(smtp.Server):
         if not self._relay():
             return NOT_ADMITTED
         if domain not in self._home.domains:
-            return "451 4.1.2 No domain of this home"
+            return "451 4.1.2 Not a domain of this home"
         if len(earlier) >= (1 if any(map(_is_canary, [recipient, *earlier])) else RECIPIENTS_MAX):
             return "452 4.5.3 Too many recipients"
         is_live = self._forwarded.get("SOURCE", "").upper() == "LIVE"

@@ -71,12 +71,12 @@ class MxSession(smtp.Server):
             return str(reply)
         if self._relay.is_over_quota(friend.key):
             return OVER_QUOTA
-        return "250 2.1.5 Ok" if friend.lists(recipient) else "450 4.1.1 The home is away"
+        return "250 2.1.5 Ok" if friend.lists(recipient) else "450 4.1.1 The home is down"
 
     def _check_canary(self, local_part, reply):
         """Handles a member's canary (SPEC 11.5). `reply` is the home's reply, or None if the home is down."""
         if not reply:
-            return "451 4.4.2 The home is away"
+            return "451 4.4.2 The home is down"
         if reply.is_positive and local_part == canary.QUEUED_LOCAL_PART:
             self._must_queue = not self._relay.is_over_quota(self._friend.key)
         return str(reply)
@@ -92,7 +92,7 @@ class MxSession(smtp.Server):
         if not self._must_queue and (reply := self._live.send(content)):
             return str(reply)
         if not self._friend.next_hop.fits(len(content)):
-            return "452 4.3.4 The home is away, and takes no message of this size"
+            return "452 4.3.4 The home is down and the message exceeds its size limit"
         if self._relay.is_over_quota(self._friend.key):
             return OVER_QUOTA
         for recipient in self.transaction.recipients:

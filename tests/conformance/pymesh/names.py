@@ -99,7 +99,7 @@ class KeyLine(NamedTuple):
     def parse(cls, line):
         tag, name, key, address, port, _pool, *_managed_vpn = line.split()
         if tag != "correomesh1" or not is_member_name(name):
-            raise ValueError(f"no key line: {line}")
+            raise ValueError(f"not a key line: {line}")
         return cls(name, parse_key(key), address, int(port))
 
     def __str__(self):

@@ -53,7 +53,7 @@ class NextHop(NamedTuple):
             except OSError as error:
                 raise HomeDown(str(error)) from error
             if pin not in self.pins:
-                raise HomeDown("the home shows no pinned key")
+                raise HomeDown("the home did not present a pinned key")
             if (reply := client.reply()).is_positive:
                 reply = client.command(f"EHLO {helo}")
             if not reply.is_positive:

@@ -61,7 +61,7 @@ class Session:
         if self.is_initiator:
             self.send_frame(handshake.write(b""))
             self._read_proof(handshake)
-            require(self.key == dialed_key, "another member answers")  # before it learns who we are
+            require(self.key == dialed_key, "unexpected responder key")  # before it learns who we are
             self.send_frame(handshake.write(credentials.proof()))
         else:
             handshake.read(self.receive_frame())

@@ -160,7 +160,7 @@ class Server:
 
     def _read_line(self, bytes_max):
         if not (line := self._stream.readline(bytes_max)).endswith(b"\n"):
-            raise ConnectionError("a line has no end")
+            raise ConnectionError("unterminated line")
         return line
 
     def _read_content(self):

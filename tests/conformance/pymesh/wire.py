@@ -61,7 +61,7 @@ class Reader:
     def value(self, kind):
         """Returns the next value, which must be exactly of the Python type `kind`."""
         value = self._canonical(self._unpacker.unpack, pack)
-        require(type(value) is kind, f"{type(value).__name__} in place of {kind.__name__}")
+        require(type(value) is kind, f"{type(value).__name__} instead of {kind.__name__}")
         return value
 
     def array(self):
@@ -129,7 +129,7 @@ class Bytes(Type):
 
     def read(self, reader):
         data = reader.value(bytes)
-        require(not self._sizes or len(data) in self._sizes, f"{len(data)} bytes in place of {self._sizes}")
+        require(not self._sizes or len(data) in self._sizes, f"{len(data)} bytes instead of {self._sizes}")
         require(len(data) <= self._bytes_max, f"{len(data)} bytes are too many")
         return data
 
