@@ -99,12 +99,12 @@ def write_transcript(commands, mail):
 
 
 def take_pictures(luz):
-    """Saves screenshots of luz's status page, cropped below the first panel. Needs Chromium."""
+    """Saves screenshots of luz's status page, cropped below the relay diagram. Needs Chromium."""
     luz.sh(f"systemctl start meshd-web@{NET}; meshctl check")
     with luz.network(), Browser() as browser:
         for language, directory in (("en", "doc"), ("es", "doc/es")):
             browser.open("http://127.0.0.1:10656/", language=language)
-            browser.evaluate("document.querySelectorAll('section ~ *').forEach(each => each.remove())")
+            browser.evaluate("document.querySelectorAll('#path ~ *').forEach(each => each.remove())")
             browser.screenshot(SOURCE / directory / "status-page.png")
 
 
