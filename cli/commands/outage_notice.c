@@ -20,7 +20,7 @@ static void print_notice(
 		print(_("Mail server %s is down\n"
 		        "\n"),
 		        friend);
-		print(_("Relay %s has been unable to deliver mail to this server for %s.\n"
+		print(_("Relay %s has been unable to deliver mail to your server for %s.\n"
 		        "If the server is unreachable, the relay queues new mail for up to %u days.\n"
 		        "If it is up but deferring mail, senders keep retrying for only a few days.\n"),
 		        relay, duration, config->queue_lifetime_days);

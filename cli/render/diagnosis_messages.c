@@ -783,7 +783,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("{domain} also has the record MX {preference} {host}. That host is not this "
                            "machine, and senders try it before or alongside your relays. meshd cannot test "
                            "whether mail delivered there reaches you."),
-                .quote = N_("The test failed with:"),
+                .quote = N_("That server replied:"),
         },
         {
                 .code = "mx_host_untested",

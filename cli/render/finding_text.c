@@ -84,16 +84,18 @@ static json_t *queueing_sentence_new(const json_t *view)
 {
 	enum { SECONDS_PER_DAY = 86400 };
 	const json_t *relays = json_object_get(view, "relay_paths");
-	long long shortest = 0;
+	long long shortest = 0; /* 0 if any relay's lifetime is unknown */
+	bool is_any_in_dns = false;
 
 	for (size_t i = 0; i < json_array_size(relays); i++) {
 		long long days =
 		        field_integer(json_array_get(relays, i), "queue_lifetime_s") / SECONDS_PER_DAY;
 
-		if (days > 0 && (shortest == 0 || days < shortest))
+		if (i == 0 || days < shortest)
 			shortest = days;
+		is_any_in_dns |= field_flag(json_array_get(relays, i), "in_dns");
 	}
-	if (shortest == 0)
+	if (shortest <= 0 || !is_any_in_dns)
 		return json_string(_("Mail that reaches your relays is queued there in the meantime."));
 	return json_sprintf(
 	        ngettext("Your relays will queue your mail for up to %lld day.",

@@ -276,8 +276,12 @@ static void print_status(FILE *out, const json_t *view, bool has_summary)
 		print_summary(out, view);
 		print_relay_lines(out, view);
 	}
-	if (cause == NULL)
+	if (cause == NULL) {
 		print_outage(out, view);
+	} else if (backlog_sentence(view).text[0] != '\0') {
+		fputc('\n', out);
+		print_wrapped(out, 0, backlog_sentence(view).text);
+	}
 	print_other_findings(out, view, false);
 	print_pool_migration(out, view);
 }

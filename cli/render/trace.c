@@ -14,7 +14,7 @@ enum { INDENT = 2 };
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: relayed by %s and accepted by your mail server.")},
         {"deferred", N_("Deferred: relayed by %s. The sending server was told to retry later.")},
-        {"refused", N_("Rejected: relayed by %s. The sender was notified.")},
+        {"refused", N_("Rejected: relayed by %s. The sending server received the error.")},
         {"quarantined", N_("In quarantine: relayed by %s, but could not be delivered.")},
         {"envelope_only",
                 N_("Lost: relayed by %s, but could not be delivered, and the quarantine was full.")},

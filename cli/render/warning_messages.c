@@ -630,8 +630,8 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "single_path_to_publishers",
-                .text = N_("{member} is your only link to the publishers. If that server goes down, changes "
-                           "to your relays will not reach DNS."),
+                .text = N_("{member} is your only link to the publishers and could block or intercept all "
+                           "your mail. If that server goes down, changes to your relays will not reach DNS."),
                 .remedy = N_("Pick a second friend from the member list, ideally a publisher:\n"
                              "  meshctl members\n"
                              "  meshctl friend add NAME"),
@@ -810,7 +810,8 @@ const struct message_template warning_templates[] = {
                 .text = N_("This relay is holding mail from before you blocked {member}: {messages} for "
                            "{domain}. That mail stays on hold until you release it or it expires. No new "
                            "mail is accepted."),
-                .remedy = N_("To deliver it without unblocking {member}, run:\n"
+                .remedy = N_("If you still trust that server with the mail, you can deliver it without "
+                             "unblocking {member}:\n"
                              "  meshctl queue release {handle}"),
         },
 

@@ -27,7 +27,7 @@ queued_domains() {
 # the relay is stopped, since a live listing could miss a message moving between queues.
 stop_relay() {
 	[ "$1" = "${net:-$1}" ] ||
-		die "The relay on this machine belongs to the network %s. To remove it, run:
+		die "The relay on this machine belongs to the network %s. To undo that network's setup, run:
 			  meshctl --net %s undo" "$1" "$1"
 	[ "${relay:-no}" = no ] || die "This server is still a relay. First run:
 		  meshctl leave"

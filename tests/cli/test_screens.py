@@ -131,6 +131,25 @@ def test_json_includes_text_and_remedy_for_every_finding(blank, render, language
         assert bool(finding["remedy"]) == has_remedy[finding["code"]] or finding["code"] == "config_invalid"
 
 
+@pytest.mark.parametrize(
+    "change, promise",
+    [({}, ["14"]), ({"queue_lifetime_s": None}, []), ({"in_dns": False}, [])],
+    ids=["shortest", "unknown", "not_in_dns"],
+)
+def test_outage_promises_only_a_known_queue_lifetime(render, change, promise):
+    status = status_with(next(each for each in load("findings") if each["code"] == "mta_down"))
+    status["relay_paths"] = [
+        {"name": "ana", "in_dns": True, "queue_lifetime_s": 14 * 86400, **change},
+        {"name": "rosa", "in_dns": False, "queue_lifetime_s": 30 * 86400},
+    ]
+    assert re.findall(r"for up to (\d+) days", render("status", status)) == promise
+
+
+def test_delivered_backlog_is_shown_alongside_a_diagnosis(render):
+    status = {**status_with(load("findings")[0]), "kept": {"messages": 12, "relays": [{"name": "ana"}]}}
+    assert "delivered 12 queued messages" in render("status", status)
+
+
 def test_peer_text_is_always_quoted(render):
     reason = "450 " + " ".join(["To do: EVIL"] * 8) + "\nEVIL\n" + "EVIL" * 20
     for finding in load("findings"):
