@@ -47,7 +47,7 @@ but most commands are omitted."""
 # The commands that the transcript keeps, by step.
 TRANSCRIBED = {
     scenario.luz_joins_with_her_domain: ("meshctl friend", "meshctl domain", "meshctl setup"),
-    scenario.luz_changes_her_mx: "meshctl status",
+    scenario.eva_joins_without_a_public_address: "meshctl status",
     scenario.a_forger_is_refused: scenario.FORGERY,
     scenario.the_community_turns_dane_on: scenario.VERIFIED,
     scenario.eva_sends_through_rosa: "meshctl status",
