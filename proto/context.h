@@ -18,7 +18,7 @@ struct context {
 	uint8_t key[KEY_SIZE];        /* our public key */
 	const uint8_t *secret;        /* our secret key: 64 bytes, borrowed */
 	struct settings *settings;    /* owned; NULL until the first core_settings() */
-	unsigned settings_generation; /* increases with each reload */
+	unsigned settings_generation; /* incremented whenever `settings` changes */
 	struct timestamp now;         /* time of the current input */
 	int64_t started_ms;           /* monotonic time of the first core_settings() */
 	int64_t changed_ms;           /* monotonic time of the latest context_note_change() */
@@ -26,7 +26,7 @@ struct context {
 	struct event_limit event_limit;
 	struct tasks *tasks;    /* the scheduler (task.h) */
 	uint64_t last_id;       /* id of the newest effect that expects an answer */
-	struct effect *effects; /* oldest first; those below `effects_taken` have been moved out */
+	struct effect *effects; /* queue, oldest first; the first `effects_taken` are already consumed */
 	unsigned effect_count, effects_taken;
 };
 

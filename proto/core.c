@@ -169,7 +169,7 @@ void core_closed(struct core *core, struct timestamp now, uint32_t session, enum
 	core_run_all(core);
 }
 
-/* These two messages concern more than one module. */
+/* Handlers for the two message types that involve more than one module. */
 static bool on_recipients(struct core *core, const struct received *received)
 {
 	if (received->sender != NULL)

@@ -23,7 +23,7 @@ struct event;
 struct host_status;
 struct network_view;
 
-/* Returns a new core, never NULL. `secret`, libsodium's Ed25519 secret key of 64 bytes, must outlive it. */
+/* Returns a new core, never NULL. `secret` is a 64-byte Ed25519 secret key and must outlive the core. */
 struct core *core_create(const uint8_t *secret, const uint8_t seed[32]);
 
 /* Frees the core and any pending effects. Accepts NULL. */
@@ -32,7 +32,7 @@ void core_destroy(struct core *core);
 /* Restores a value saved by EFFECT_PERSIST. Malformed and obsolete values are ignored. */
 void core_restore(struct core *core, const char *name, struct bytes value);
 
-/* Restore one entry from the roster file that JOB_RELAY_ROSTER last wrote. */
+/* Each restores one entry from the roster file that JOB_RELAY_ROSTER last wrote. */
 void core_restore_relay(struct core *core, const struct admitted_relay *relay);
 void core_restore_moved_domain(struct core *core, const char *domain);
 
@@ -64,8 +64,8 @@ void core_zone_done(struct core *core, struct timestamp now, uint64_t id, bool o
 void core_route_hint(struct core *core, struct timestamp now, const struct address *address);
 
 /*
- * Reports that our MTA or our ingress has started (`is_listening`) or stopped listening. Both are then probed
- * early. After startup, our relays are also asked to retry the mail that they have queued for us.
+ * Reports that our MTA or ingress has started or stopped listening, which triggers a probe of both. If
+ * `is_listening`, also asks our relays to retry the mail that they have queued for us.
  */
 void core_server_hint(struct core *core, struct timestamp now, bool is_listening);
 
@@ -90,7 +90,7 @@ void core_refresh_health(struct core *core, struct timestamp now);
 /* Stores a copy of the agent's report on this machine. Only the health checks read it, at their next run. */
 void core_set_host_status(struct core *core, const struct host_status *status);
 
-/* Stores a copy of the addresses that the agent observes (network_view.h). Call it when they have changed. */
+/* Stores a copy of the addresses that the agent observes (network_view.h). Call whenever they change. */
 void core_set_network(struct core *core, struct timestamp now, const struct network_view *network);
 
 /* Logs a daemon event, subject to the core's rate limit. */
@@ -103,7 +103,7 @@ void core_log(struct core *core, struct timestamp now, const struct event *event
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request);
 
-/* Reports that our relay deferred a recipient because `domain` has no route. It must pass domain_check(). */
+/* Reports that our relay deferred mail for `domain`, which has no route and must pass domain_check(). */
 void core_report_deferred(struct core *core, struct timestamp now, const char *domain);
 
 /* Does the work that is due. An early call is harmless. */
@@ -112,6 +112,5 @@ void core_tick(struct core *core, struct timestamp now);
 /* Returns the monotonic time in ms by which core_tick() must be called, or NEVER_MS. */
 int64_t core_deadline(const struct core *core);
 
-/* Moves the oldest effect to `*out`; the caller frees it with effect_fini(). Returns false if none is left.
- */
+/* Moves the oldest effect to `*out`, or returns false if there is none. Free it with effect_fini(). */
 bool core_effect_next(struct core *core, struct effect *out);

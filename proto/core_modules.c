@@ -444,9 +444,7 @@ static int64_t warnings_due(const struct core *core)
 	return warnings_deadline(&core->warnings);
 }
 
-/*
- * Prevents steady state while mail may be failing. Minor warnings are ignored, as they can last for months.
- */
+/* Keeps checks frequent while mail may be failing. Ignores minor warnings, which can last for months. */
 static void run_steady_state(struct core *core)
 {
 	for (unsigned i = 0; i < core->path_checks.count; i++) {

@@ -42,7 +42,7 @@ struct core {
 	struct home_monitor home_monitor;         /* health of the next hops */
 	struct routes routes;                     /* the domains that we relay */
 	struct route_maps route_maps;             /* the routes in the MTA's lookup tables */
-	struct queue_flush queue_flush;           /* retries when a home is back */
+	struct queue_flush queue_flush;           /* flushes the queue when a home recovers */
 	struct recipient_maps recipient_maps;     /* friends' recipient lists */
 	struct local_recipients local_recipients; /* our recipient lists, for our relays */
 	struct feeds report_feeds;                /* what we report as a relay */
@@ -67,7 +67,7 @@ struct core {
 	struct zone_publisher zone;               /* the pool zone for our name server, if we publish */
 	struct path_checks path_checks;           /* diagnoses of local domains */
 	struct check_round check_round;           /* progress of `meshctl check` */
-	struct warnings warnings;                 /* all other problems */
+	struct warnings warnings;                 /* problems other than domain diagnoses */
 	struct alerts alerts;                     /* alerts sent to the operator */
 	struct quarantine_notice notice;          /* quarantine notices mailed to the postmaster */
 	struct unclaimed_domains unclaimed;       /* unrouted domains whose MX points here */

@@ -66,8 +66,8 @@ static bool finish_ingress(struct core *core, const struct observation *seen, co
 
 	(void)seen;
 	/*
-	 * Relays cannot detect these two recoveries: their probes send no RCPT, and also succeed against a
-	 * rescue server.
+	 * Request a retry when the server stops rejecting mail or the rescue server goes away. Relays cannot
+	 * detect either: their probes send no RCPT and succeed against a rescue server.
 	 */
 	if ((was_rejecting && !ingress_monitor_server_rejects(&core->ingress)) ||
 	        (was_yielding && !ingress_monitor_yields_to_rescue(&core->ingress)))

@@ -185,7 +185,7 @@ unsigned core_view_members(const struct core *core, const char *word, struct mem
 	return count;
 }
 
-/* Maps look-alike characters to one, so that "Ana" equals "ana", and "1uz" equals "luz". */
+/* Normalizes look-alike characters, so that "Ana" equals "ana" and "1uz" equals "luz". */
 static char fold_character(char character)
 {
 	if (character >= 'A' && character <= 'Z')
@@ -397,7 +397,7 @@ struct mx_view core_view_mx(const struct core *core, const char *domain)
 		size_t length = strlen(view.preferred_hosts);
 
 		if (domain_host_is_a_relay(&inputs, domain, status->preferred[i]))
-			continue; /* just another name for our relays */
+			continue; /* this host is just an alias for our relays */
 		snprintf(view.preferred_hosts + length, sizeof view.preferred_hosts - length, "%s%s",
 		        length > 0 ? ", " : "", status->preferred[i]);
 	}

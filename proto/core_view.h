@@ -36,7 +36,7 @@ struct node_view {
 	struct bytes publishers;    /* publisher keys, sorted */
 	const uint8_t *only_link;   /* the friend that is our only path to the publishers, or NULL */
 	uint16_t ingress_port;      /* port that relays deliver to; 0 if not known yet */
-	const struct ingress_monitor *ingress; /* NULL: we claim no domain, or have no ingress status yet */
+	const struct ingress_monitor *ingress; /* NULL without local domains or before the first status */
 	bool is_publishing;                    /* the zone is being served */
 	unsigned member_count;                 /* including this server */
 	unsigned connected_count;
@@ -51,9 +51,9 @@ struct member_view {
 	const char *sponsor;            /* friend that introduced it; NULL if `name` is locally configured */
 	const struct card *card;        /* NULL if we have none */
 	const struct beacon *beacon;    /* NULL if we have none or the member is silent */
-	const struct endpoint *listed;  /* its entry in the `friends` file; NULL: none */
+	const struct endpoint *listed;  /* its address in the `friends` file, or NULL */
 	const struct exit_report *exit; /* its exit report, or NULL */
-	unsigned distance;              /* 0: this server; 1: a friend */
+	unsigned distance;              /* hops in the trust graph: 0 for this server, 1 for a friend */
 	int64_t last_seen_age_s;        /* age of its latest beacon or message; -1 if none since startup */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool both_behind_nat; /* see health_both_behind_nat() */
@@ -79,14 +79,14 @@ struct listing_view {
 
 struct route_view {
 	const char *domain;
-	const uint8_t *member; /* NULL: the route was found in the MTA's tables, and has no known owner */
+	const uint8_t *member; /* owner; NULL for an ownerless route found in the MTA's tables */
 	enum route_state state;
 	struct endpoint next_hop;
 };
 
 /* Mail that is queued for one domain. */
 struct queue_view {
-	/* The relay that holds this mail for one of our domains; NULL: it is queued here. */
+	/* The remote relay that holds this mail for us, or NULL if the mail is queued here. */
 	const uint8_t *relay;
 	struct queue_stats stats;
 	uint64_t lifetime_s; /* queue lifetime; 0 if unknown */
@@ -95,14 +95,14 @@ struct queue_view {
 /* A member's claim to a domain, and whether this relay accepts mail for that domain. */
 struct claim_view {
 	const uint8_t *member;
-	bool is_served; /* false: we are not its relay; `status` is not set */
+	bool is_served; /* we relay for this member; if false, `status` is unset */
 	enum accept_status status;
 };
 
 /* The MX of a domain, as last looked up. */
 struct mx_view {
 	struct mx_record record;           /* the record that determines the owner; empty host if none */
-	char preferred_hosts[REASON_SIZE]; /* hosts that senders try before the member's name; "": none */
+	char preferred_hosts[REASON_SIZE]; /* MX hosts that senders try before `record`, or "" */
 	const struct reason *error;        /* why the last lookup failed; else empty */
 	uint32_t ttl_s;                    /* local domains only: highest TTL returned; 0 if unknown */
 };
@@ -153,7 +153,7 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 /* Returns the MX of a local or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
 
-/* Return the state of outbound mail and of a local domain's SPF record. */
+/* These return the state of outbound mail and of a local domain's SPF record, respectively. */
 struct outbound_view core_view_outbound(const struct core *core);
 struct spf_health core_view_spf(const struct core *core, const char *domain);
 

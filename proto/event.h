@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Log events: a code and typed fields for each change that an operator could ask about.
+ * Log events: a code and typed fields for each state change that matters to an operator.
  *
- * The core emits them as EFFECT_LOG (see context_event()). agent/log.c gives each code its priority and its
- * English text, and prints the fields that are set. Log changes of state, not repetitions.
+ * The core emits them as EFFECT_LOG (see context_event()). agent/log.c maps each code to a priority and a
+ * message and prints the fields that are set. Log only changes, not recurring conditions.
  */
 #pragma once
 
@@ -99,7 +99,7 @@ enum event_code {
 	EVENT_SMARTHOST_OPEN,
 	EVENT_SMARTHOST_CLOSED,
 	EVENT_SMARTHOST_FAILED,
-	EVENT_LOGIN_FAILED, /* on the smarthost port, from `address` */
+	EVENT_LOGIN_FAILED, /* a smarthost login from `address` failed */
 
 	/* The daemon around the core */
 	EVENT_STARTED,
@@ -138,7 +138,7 @@ struct event {
 
 /* Identifies a member in the log. */
 struct event_party {
-	char name[MEMBER_NAME_BYTES];  /* locally configured name; "" if not a friend */
+	char name[MEMBER_NAME_BYTES];  /* locally configured name, or "" if there is none */
 	char key[KEY_POOL_LENGTH + 1]; /* KEY16; "" if the field is not set */
 };
 

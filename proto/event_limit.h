@@ -16,7 +16,7 @@
 enum {
 	EVENT_BURST = 50,          /* events that one bucket admits in a burst */
 	EVENT_INTERVAL_MS = 60000, /* after the burst, one event is admitted per interval */
-	EVENT_SUMMARY_MS = 300000, /* from the first dropped event until the count is logged */
+	EVENT_SUMMARY_MS = 300000, /* delay from the first dropped event to the summary */
 };
 
 enum event_source {

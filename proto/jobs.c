@@ -423,7 +423,7 @@ const struct job_type job_types[JOBS] = {
                         .subjects = SUBJECTS_LISTED,
                         .interval_ms = MINUTES(5),
                         .jobs_max = 32}},
-        /* The next canary is scheduled when it is known whether this one has arrived (canary_monitor.c). */
+        /* canary_monitor.c schedules each canary once the previous one has arrived or failed. */
         [JOB_CANARY] = {"canary", REQUEST(canary, canary_request_schema),
                 RESULT(canary, canary_result_schema),
                 .task = {.lane = LANE_RELAYS,

@@ -104,7 +104,7 @@ enum job { JOB_LIST(JOB_ENUM, DRIVER_JOB_ENUM) JOBS };
 enum job_error {
 	JOB_OK,
 	JOB_ERROR_FAILED,    /* the worker or its tool reported a failure; `reason` has its message */
-	JOB_ERROR_TIMEOUT,   /* it was killed at its time limit */
+	JOB_ERROR_TIMEOUT,   /* the job was killed at its time limit */
 	JOB_ERROR_SPAWN,     /* no process could be started */
 	JOB_ERROR_MALFORMED, /* invalid output; `reason` has the first bad value */
 	JOB_ERRORS
@@ -131,7 +131,7 @@ struct mx_answer {
 	struct reason reason;     /* why the lookup failed; unset if MX_LOOKUP_OK */
 	bool is_served_only_here; /* a local domain whose name servers are all on this machine */
 	enum sts_record sts;
-	struct mx_record *records; /* by preference, then host; none: the domain has no MX */
+	struct mx_record *records; /* sorted by preference, then host; empty if there is no MX */
 	unsigned record_count;
 };
 
@@ -144,9 +144,9 @@ struct mx_result {
 /* --- JOB_RELAY_PROBE --- */
 
 struct relay_probe_request {
-	struct address address;           /* public; the port is 25 */
+	struct address address;           /* the relay's public address; probed on port 25 */
 	char host[DOMAIN_LENGTH_MAX + 1]; /* the relay's host name in the pool (SPEC 3.4) */
-	uint8_t key[KEY_SIZE];            /* expected in the reply to mesh-probe@host (SPEC 11.2) */
+	uint8_t key[KEY_SIZE];            /* must appear in the reply to mesh-probe@host (SPEC 11.2) */
 	struct mx_pins pins;              /* acceptable TLS keys for `host` */
 };
 
@@ -155,7 +155,7 @@ enum relay_probe_status {
 	RELAY_PROBE_INCONCLUSIVE,  /* a server deferred or disconnected without returning the key */
 	RELAY_PROBE_WRONG_HOST,    /* a server accepted or rejected without returning the key */
 	RELAY_PROBE_CONFIRMED,     /* the server returned the key and presented a pinned TLS key */
-	RELAY_PROBE_WRONG_TLS_KEY, /* a sender that checks DANE would not deliver (SPEC 11.2) */
+	RELAY_PROBE_WRONG_TLS_KEY, /* the TLS key is not pinned, so DANE would fail (SPEC 11.2) */
 };
 
 struct relay_probe_result {
@@ -212,9 +212,9 @@ struct mta_probe_result {
 
 	/* Problems with the operator's mail server on this machine */
 	bool has_high_port; /* it uses a port that any local user can bind */
-	bool has_mail_loop; /* it would bounce its mail for friends as a loop */
+	bool has_mail_loop; /* it would bounce mail to friends as a mail loop */
 
-	/* The relay's certificates, as root has found them (store/relay_flags.h) */
+	/* State of the relay's certificates, from the flag files that root writes (store/relay_flags.h) */
 	bool is_certificate_unusable;
 	bool is_certificate_expiring;
 	bool is_renewal_overdue;
@@ -226,7 +226,7 @@ struct queue_stats {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint64_t count;   /* messages, at least 1 */
 	uint64_t kib;     /* total size */
-	int64_t oldest_s; /* arrival of the oldest, wall clock */
+	int64_t oldest_s; /* when the oldest message arrived (Unix time) */
 	enum deferral deferral;
 	int64_t oldest_unheld_s; /* if DEFERRAL_HELD: arrival of the oldest unheld message, or 0 */
 	uint16_t reply_code;     /* if DEFERRAL_REPLY: 400 to 599 */
@@ -239,13 +239,10 @@ struct queue_stats {
  */
 struct queue_result {
 	struct message_times stuck;  /* JOB_HOME_QUEUE only: arrival times of deferred and held mail */
-	struct message_times others; /* likewise for the rest of that queue */
+	struct message_times others; /* JOB_HOME_QUEUE only: arrival times of all other mail */
 	struct queue_stats *domains;
 	unsigned count;
-	/*
-	 * Deferred outbound mail by sender domain: bound for an exit (at a home) or the Internet (at an
-	 * exit).
-	 */
+	/* Deferred outbound mail, by sender domain. A home sends it to an exit, an exit to the Internet. */
 	struct queue_stats *outbound;
 	unsigned outbound_count;
 	bool lacks_smarthost; /* only for JOB_HOME_QUEUE: the server is known not to use the smarthost port */
@@ -265,8 +262,8 @@ struct queue_result {
 enum {
 	DELEGATION_POOLS_MAX = 2,
 	/*
-	 * Twice the maximum for a correct KEY16.POOL (8 relays, 2 families), so that a truncated list always
-	 * includes a bogus address.
+	 * A correct answer for KEY16.POOL has at most half this many addresses (8 relays, 2 families), so
+	 * truncating a longer answer cannot hide that it is wrong.
 	 */
 	NAME_ADDRESSES_MAX = 4 * CARD_SELECTED_MAX,
 };
@@ -274,7 +271,7 @@ enum {
 struct delegation_request {
 	struct delegation_query {
 		char pool[DOMAIN_LENGTH_MAX + 1];
-		/* Our KEY16.POOL, to query at each server; "": no such query. */
+		/* Our KEY16.POOL, to look up on each name server, or "" to skip that query. */
 		char own_name[DOMAIN_LENGTH_MAX + 1];
 	} pools[DELEGATION_POOLS_MAX];
 	unsigned count;
@@ -282,7 +279,7 @@ struct delegation_request {
 
 struct name_server_answer {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	struct address address; /* length 0: it has no usable IPv4 address */
+	struct address address; /* the server's IPv4 address; empty if none is usable */
 	/* The server answered authoritatively for the pool. If not, only `reason` is set below. */
 	bool is_authoritative;
 	struct reason reason; /* why there was no authoritative answer */
@@ -296,7 +293,7 @@ struct name_server_answer {
 
 enum pool_status {
 	POOL_LOOKUP_FAILED, /* the parent zone could not be queried; inconclusive */
-	POOL_NOT_DELEGATED, /* the parent zone has no NS record for it */
+	POOL_NOT_DELEGATED, /* the parent zone has no NS record for the pool */
 	POOL_DELEGATED,
 };
 
@@ -347,7 +344,7 @@ struct route_entry {
 	char *domain; /* owned */
 	enum route_state state;
 	struct next_hop next_hop; /* if it has no pins, keep the next hop already in the tables */
-	uint32_t size_limit;      /* the home's limit in bytes, or 0; stored with the next hop */
+	uint32_t size_limit;      /* the home's message size limit in bytes, or 0 */
 };
 
 struct route_maps_request {
@@ -369,14 +366,14 @@ struct route_maps_result {
 struct ingress_result {
 	bool has_listener;            /* something is listening on the ingress port */
 	bool is_disk_full;            /* the ingress has no space for an ordinary message */
-	struct ingress_status report; /* zeroed: the ingress has never written its status file */
+	struct ingress_status report; /* all zeroes if the ingress has never written its status file */
 };
 
 /* --- JOB_HOST_LOOKUP --- */
 
 /* The public addresses of the host. The job fails if it finds none. */
 struct host_lookup_result {
-	struct address address4, address6; /* length 0: none */
+	struct address address4, address6; /* empty if not found */
 };
 
 /* --- JOB_ALERT --- */
@@ -410,7 +407,7 @@ struct outage_notice_request {
 	enum notice_kind kind;
 	char name[MEMBER_NAME_BYTES];       /* locally configured name of the friend */
 	char address[MAIL_ADDRESS_MAX + 1]; /* passes mail_address_check() */
-	/* NOTICE_HOME_DOWN: since the home went down; NOTICE_EXPIRING: until the oldest message bounces. */
+	/* Time since the home went down (NOTICE_HOME_DOWN) or until mail bounces (NOTICE_EXPIRING). */
 	uint64_t duration_s;
 };
 
@@ -469,7 +466,7 @@ struct job_result {
 	struct domain_audit domain_audit;
 	struct wire_zone signed_zone;
 	struct host_lookup_result host_lookup;
-	uint32_t soa_serial; /* 0: the name server does not answer for the zone */
+	uint32_t soa_serial; /* 0 if the name server does not answer for the zone */
 };
 
 /* A request or a result: its schema, and where it is in struct job_request or struct job_result. */
@@ -479,7 +476,7 @@ struct job_part {
 };
 
 struct job_type {
-	const char *name; /* in `meshd --job NAME` and the log. For a job of the MTA driver, also its verb */
+	const char *name; /* used in `meshd --job NAME`, in the log, and as the MTA driver's command */
 	struct job_part request, result;
 	struct task task;
 };
@@ -500,7 +497,7 @@ void *job_result_record(const struct job_result *result);
 void job_request_copy(struct job_request *out, const struct job_request *request);
 void job_result_copy(struct job_result *out, const struct job_result *result);
 
-/* Return true if type and record are equal. The `id` and the error of a result do not count. */
+/* Compare two requests or results by type and content, ignoring a result's `id` and error. */
 bool job_request_equal(const struct job_request *a, const struct job_request *b);
 bool job_result_equal(const struct job_result *a, const struct job_result *b);
 

@@ -15,6 +15,6 @@ struct observed_source {
 
 /* Has no padding, and unused entries are zero, so memcmp() can detect a change. */
 struct network_view {
-	struct address local4, local6; /* public addresses of this machine itself; length 0: none */
+	struct address local4, local6; /* public addresses configured on this machine, or empty */
 	struct observed_source observed_sources[CARD_FRIENDS_MAX]; /* terminated by an empty address */
 };

@@ -14,7 +14,7 @@ enum { ALERT_COMMAND_SIZE = 500 };
 enum {
 	RELAY_PORT = 25,
 	RELAY_LOOPBACK_PORT = 27,         /* for mail from the operator's own Postfix */
-	RELAY_SPARE_LOOPBACK_PORT = 2527, /* used while another program has port 27 */
+	RELAY_SPARE_LOOPBACK_PORT = 2527, /* used if another program occupies port 27 */
 	RELAY_OUTBOUND_PORT = 2587,       /* for friends' outbound mail */
 };
 
@@ -24,7 +24,7 @@ enum { SMARTHOST_PORT = 925 };
 
 /* How much mail a relay queues for one friend (SPEC 8.12). */
 struct queue_quota {
-	uint32_t messages; /* 0: not set */
+	uint32_t messages; /* 0 if no quota is set */
 	uint32_t mib;
 };
 
@@ -39,11 +39,11 @@ enum { DISK_FREE_MIN_MB = 150 };
 
 /* The `home` setting: how the ingress reaches the mail server. */
 struct home_server {
-	char host[DOMAIN_LENGTH_MAX + 1]; /* a name or an address; "": any address of this machine */
+	char host[DOMAIN_LENGTH_MAX + 1]; /* name or address; "" for this machine */
 	uint16_t port;                    /* 0 means 25 */
 	uint8_t pins[PINS_MAX][PIN_SIZE];
-	unsigned pin_count; /* 0: its certificate must be valid for `host` */
-	bool uses_proxy;    /* it expects the PROXY protocol */
+	unsigned pin_count; /* if 0, the server's certificate must be valid for `host` */
+	bool uses_proxy;    /* the server expects the PROXY protocol */
 	/*
 	 * The server's packets are routed through this machine, so the ingress can connect from the original
 	 * client's address.
@@ -75,7 +75,7 @@ struct friend
 	uint8_t key[KEY_SIZE];
 	char name[MEMBER_NAME_BYTES];   /* local name, which may differ from the one in its card */
 	struct endpoint endpoint;       /* where to dial it; the address is also its next hop */
-	struct queue_quota queue_quota; /* zeroed: the quota in struct settings applies */
+	struct queue_quota queue_quota; /* if all zeroes, the quota in struct settings applies */
 	struct vpn_hosts vpn_hosts;
 	bool is_allowed; /* our operator lets it carry our mail, as a relay and as an exit (SPEC 9.8) */
 };
@@ -88,7 +88,7 @@ enum { FORMER_FRIEND_S = 16 * 24 * 3600 };
 /* An entry in `friends` that is marked as removed. Its queued mail is still delivered (SPEC 7.6). */
 struct former_friend {
 	struct friend friend;
-	int64_t removed_s; /* seconds since 1970 */
+	int64_t removed_s; /* Unix time */
 	bool is_forwarded; /* deliver its queued mail by MX lookup instead */
 };
 
@@ -109,11 +109,11 @@ struct static_route {
 struct settings {
 	char name[MEMBER_NAME_BYTES];
 	struct endpoint vpn;             /* where meshd listens */
-	struct address public4, public6; /* where senders reach our MTA; length 0: none */
+	struct address public4, public6; /* where senders reach our MTA; empty if none */
 	/* Unless ADDRESS_FIXED, public4 and public6 are found at run time. */
 	enum address_source public_source;
 	struct domain_name public_host; /* if ADDRESS_BY_NAME */
-	struct domain_name helo_name;   /* "": JOB_HELO_LOOKUP finds one */
+	struct domain_name helo_name;   /* if "", JOB_HELO_LOOKUP finds one */
 	struct vpn_key vpn_key;         /* managed VPN key, published in our card */
 	struct home ingress;            /* ingress port, and pin of tls.pem (none if unreadable) */
 	uint8_t dnskey[DNSKEY_SIZE];    /* public DNSSEC key of our pool zones, if we publish */
@@ -127,10 +127,10 @@ struct settings {
 	bool publish;                   /* serve the pool zone to the local name server */
 	bool observe;                   /* write no tables or zones, and offer no service */
 	bool drain;                     /* ask to be taken out of DNS */
-	unsigned outbound_limit;        /* external recipients per friend and day; 0: no outbound mail */
+	unsigned outbound_limit;        /* external recipients per friend per day; 0 disables the exit */
 	bool outbound_bounces;          /* also relay friends' bounces (null sender) */
 	struct home_server home_server; /* where the ingress delivers */
-	struct queue_quota queue_quota; /* for friends without their own quota; zeroed: the default */
+	struct queue_quota queue_quota; /* for friends without their own; all zeroes for the default */
 	unsigned quarantine_days;       /* how long the ingress keeps a rejected message */
 	unsigned quarantine_mib;        /* size limit of the quarantine */
 
@@ -139,13 +139,11 @@ struct settings {
 		char text[MEMBER_NAME_BYTES];
 	} exits[EXITS_MAX];
 	unsigned exit_count;
-	/*
-	 * The first local domain in `domains`, or "". Its postmaster is the sender for forwards and alerts.
-	 */
+	/* The first domain in the `domains` file, or "". Its postmaster sends forwards and alerts. */
 	struct domain_name first_domain;
 
-	char alert_to[MAIL_ADDRESS_MAX + 1]; /* gets our alerts and our relays' notices; "": none */
-	/* Program and arguments, separated by single spaces; "": none. */
+	char alert_to[MAIL_ADDRESS_MAX + 1]; /* address for alerts and outage notices, or "" */
+	/* Program and arguments, separated by single spaces; "" if not configured. */
 	char alert_command[ALERT_COMMAND_SIZE];
 
 	const struct prefix *test_networks; /* addresses that count as public, for tests */
@@ -168,7 +166,7 @@ struct settings *settings_copy(const struct settings *settings);
 /* Frees a copy; NULL is allowed. */
 void settings_destroy(struct settings *settings);
 
-/* Frees only the lists, for an owner that has allocated them itself. */
+/* Frees only the lists, for callers that built the struct themselves. */
 void settings_free_lists(struct settings *settings);
 
 /*
@@ -215,10 +213,7 @@ static inline bool settings_is_exit(const struct settings *settings)
 	return settings->outbound_limit > 0 && !settings->observe;
 }
 
-/*
- * Returns true if `port` is reserved for the relay. RELAY_LOOPBACK_PORT is not, since a mail server may use
- * it.
- */
+/* Returns true if `port` is reserved for the relay. A mail server may use RELAY_LOOPBACK_PORT. */
 static inline bool settings_is_relay_port(uint16_t port)
 {
 	return port == RELAY_PORT || port == RELAY_SPARE_LOOPBACK_PORT;
@@ -250,13 +245,13 @@ struct pools_text {
 /* Returns the pools in ascending order, each followed by a line feed. */
 struct pools_text settings_pools_text(const struct settings *settings);
 
-/* Returns true and sets `key16`, if `host` is KEY16.POOL for one of our pools (SPEC 8.2). */
+/* If `host` is KEY16.POOL for one of our pools, sets `key16` and returns true (SPEC 8.2). */
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE]);
 
 /* Returns the friend with this KEY16, or NULL. */
 const struct friend *settings_friend16(const struct settings *settings, const uint8_t key16[KEY16_SIZE]);
 
-/* Returns true if `host` is one label below one of our pools, and not KEY16.POOL: a single server's name. */
+/* Returns true if `host` is a relay's host name: one label below one of our pools, but not KEY16.POOL. */
 bool settings_is_pool_host(const struct settings *settings, const char *host);
 
 /* Returns true if alert_to or alert_command is set. */

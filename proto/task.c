@@ -16,7 +16,7 @@ enum { DURATION_MIN_MS = 1000, HEAD_START_MS = 5 * 60 * 1000 };
 struct entry {
 	struct observation seen; /* owns its subject, and its reason (reason_store()) */
 	uint8_t owner[KEY16_SIZE];
-	uint64_t job_id;       /* the job in flight; 0: none */
+	uint64_t job_id;       /* id of the running job, or 0 */
 	int64_t due_ms;        /* NEVER_MS if idle, or until the running job finishes */
 	int64_t normal_due_ms; /* due time to restore when steady state ends, or NEVER_MS */
 	int64_t paused_until_ms;
@@ -25,7 +25,7 @@ struct entry {
 	int64_t duration_ms; /* duration of its longest recent job */
 	int64_t started_ms;  /* when its latest job began; may be negative */
 	double priority;     /* sort key for due entries; see `share` in struct subject */
-	bool is_waiting;     /* it is due, but waits for the next round */
+	bool is_waiting;     /* due, but blocked by its owner's job limit until `round_ms` */
 	bool is_unchecked;   /* see tasks_are_checking() */
 };
 
@@ -63,7 +63,7 @@ static struct bytes copy_of(struct bytes name)
 	return bytes_of(array_copy(name.data, name.length, 1), name.length);
 }
 
-/* Replaces the value by a copy of `record`, or by NULL. */
+/* Replaces the stored result with a copy of `record`, which may be NULL. */
 static void set_value(struct observation *seen, enum job type, const void *record)
 {
 	const struct schema *schema = job_types[type].result.schema;

@@ -68,7 +68,7 @@ struct task_hooks {
 /* A subject and its owner. Pointers are borrowed for the call. */
 struct subject {
 	struct bytes name;
-	const uint8_t *owner; /* KEY16_SIZE bytes of a friend; NULL: ourselves */
+	const uint8_t *owner; /* a friend's KEY16, or NULL for this node */
 	/*
 	 * Optional scheduling weight. Due subjects start in descending order of share * (time since the last
 	 * job started) / (recent job duration). Many slow, low-share subjects thus delay another subject of
@@ -77,7 +77,7 @@ struct subject {
 	double share;
 };
 
-/* Creates `ctx->tasks`. `hooks` has JOBS entries, and is borrowed; `core` is only passed to them. */
+/* Creates `ctx->tasks`. `hooks` is a borrowed array of JOBS entries; `core` is only passed to the hooks. */
 void tasks_init(struct context *ctx, const struct task_hooks *hooks, struct core *core);
 
 /* Frees `ctx->tasks`. */
@@ -114,7 +114,7 @@ void task_set_subjects(const struct context *ctx, enum job type, const struct su
 /* Adds a subject if it is not already present. Much cheaper than replacing a large set. */
 void task_add_subject(const struct context *ctx, enum job type, const struct subject *subject);
 
-/* Returns the observation; an empty one if there is none. Valid until the next input of the core. */
+/* Returns the subject's observation, or an empty one. Valid until the core's next input. */
 const struct observation *task_get(const struct context *ctx, enum job type, struct bytes subject);
 
 /* Returns true while a job of the task is in flight or due. */

@@ -7,8 +7,10 @@
 #include "proto/membership/relay_selection.h"
 
 enum {
-	BEACON_INTERVAL_MS = 120000, /* a member stays alive (ALIVE_MS) even if one beacon is lost */
-	/* Per-member beacon interval in a large community, for nodes that neither relay nor publish. */
+	BEACON_INTERVAL_MS = 120000, /* short enough that one lost beacon does not exceed ALIVE_MS */
+	/*
+	 * Plain members (not relays or publishers) wait at least this times the member count between beacons.
+	 */
 	BEACON_PER_MEMBER_MS = 7000,
 	BEACON_INTERVAL_MIN_MS = 2000,
 	MTA_PROBE_WAIT_MS = 5000,
@@ -18,8 +20,8 @@ enum {
 	 */
 	CARD_CHECK_INTERVAL_MS = 60000,
 	/*
-	 * Two servers that share a key keep superseding each other's beacons. The gap between conflicts is at
-	 * most the slowest rate limit (60 s, SPEC 7.3) plus transit time.
+	 * Two servers that share a key keep superseding each other's beacons. This window must exceed the gap
+	 * between two such conflicts: the slowest rate limit (60 s, SPEC 7.3) plus transit time.
 	 */
 	CONFLICT_WINDOW_MS = 150000,
 	DOMAINS_BYTES_MAX = CARD_SIZE_MAX / 2 - 1024,
@@ -53,7 +55,7 @@ static void write_lists(struct draft *draft, const struct settings *settings, co
 	for (unsigned i = 0; i < settings->friend_count && i < CARD_FRIENDS_MAX; i++) {
 		const struct member *friend = members_find(members, settings->friends[i].key);
 		/*
-		 * This friend removed us, but its new card cannot reach us. If we still listed it, members
+		 * Omit a friend that removed us but whose new card cannot reach us. Otherwise, members
 		 * holding its old card would see a trust path that no longer exists.
 		 */
 		bool is_unlisted = friend != NULL && friend->is_unlisted;

@@ -63,10 +63,7 @@ static unsigned count_witnesses(const struct context *ctx, const struct peers *p
 	return count;
 }
 
-/*
- * Returns the public IPv4 address with the most witnesses, or an empty one if there are too few or it is a
- * tie.
- */
+/* Returns the public IPv4 address that most friends report; empty on a tie or with too few reports. */
 static struct address consensus_address(
         const struct context *ctx, const struct peers *peers, const struct delegation *delegation)
 {

@@ -24,7 +24,7 @@ struct relay_list {
 	uint8_t wanted[CARD_SELECTED_MAX][KEY16_SIZE]; /* relays that we want in DNS, sorted */
 	unsigned wanted_count;
 	uint64_t generation; /* incremented when a decision changes */
-	int64_t decided_ms;  /* the latest relay_list_run() (monotonic) */
+	int64_t decided_ms;  /* when relay_list_run() last ran (monotonic) */
 };
 
 /* Returns the decision for a relay. An unselected relay is reported as not serving us. */

@@ -10,7 +10,7 @@ enum {
 	ARRIVAL_WAIT_MS = 20 * 1000, /* wait for the canary to arrive after the relay's 250 */
 	POLL_FIRST_MS = 500,
 	QUEUED_STEADY_INTERVAL_MS =
-	        20 * 60 * 1000, /* leaves two canary intervals before the 30-minute limit (SPEC 11.5) */
+	        20 * 60 * 1000, /* two canary intervals below the 30-minute limit in SPEC 11.5 */
 	/*
 	 * With N selected relays, a relay is suspect once 15 * N consecutive real messages have arrived
 	 * through the others. The odds of that happening by chance are below one in three million.
@@ -233,9 +233,7 @@ static void end_attempt(struct tested_relay *relay, const struct context *ctx, i
 	task_schedule(ctx, JOB_CANARY, subject_of(relay), next_ms);
 }
 
-/*
- * Returns when to retry a failed canary. The delay doubles, starting from the first failure or latest retest.
- */
+/* Returns when to retry a failed canary, with exponential backoff. A requested retest resets the backoff. */
 static int64_t retry_ms(const struct tested_relay *relay)
 {
 	int64_t failed_ms = relay->sent_ms - max_ms(relay->score.failing_ms, relay->retest_requested_ms);
@@ -320,7 +318,7 @@ static void await_arrival(struct canary_monitor *monitor, struct context *ctx, s
 	if (waited_ms >= ARRIVAL_WAIT_MS) {
 		fail_attempt(monitor, ctx, relay);
 	} else {
-		/* The ingress' status lists the canaries that have arrived. The poll interval doubles. */
+		/* Poll the ingress status, which lists arrived canaries, with exponential backoff. */
 		task_refresh(ctx, JOB_INGRESS_STATUS, NO_SUBJECT);
 		attempt->poll_ms = ctx->now.mono_ms + waited_ms;
 	}

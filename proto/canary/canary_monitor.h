@@ -32,13 +32,13 @@ struct canary_attempt {
 	bool is_open;
 	int64_t accepted_ms;           /* when the relay replied 250 */
 	int64_t poll_ms;               /* when to poll the ingress status next */
-	struct canary_failure failure; /* what to record if it does not arrive */
+	struct canary_failure failure; /* what to record if the canary does not arrive */
 };
 
 /* A relay that our card selects. Times are monotonic. */
 struct tested_relay {
 	uint8_t key[KEY_SIZE];
-	bool is_serving; /* agreed to serve us, or is local; otherwise not tested */
+	bool is_serving; /* it serves us or is the local relay; only such relays are tested */
 	struct canary_score score;
 	int64_t retest_requested_ms; /* when a retest was last requested */
 	int64_t evidence_ms;         /* when the last canary with a conclusive result was sent */
@@ -46,7 +46,7 @@ struct tested_relay {
 	bool reports_mta_down;                    /* its beacon lacks the "mail up" flag */
 	struct canary_failure arrival_while_down; /* first canary to arrive despite reports_mta_down */
 
-	bool is_counted;   /* `messages` is set */
+	bool is_counted;   /* `messages` holds a valid baseline */
 	uint64_t messages; /* real messages from this relay, as counted by the ingress */
 	uint64_t missed;   /* real messages via other relays since this published relay last delivered one */
 
@@ -63,12 +63,11 @@ struct canary_monitor {
 	struct tested_relay relays[CARD_SELECTED_MAX]; /* sorted by key */
 	unsigned count;
 	uint64_t members_generation; /* member generation that `relays` was built from */
-	uint64_t
-	        domains_generation; /* settings and MX generation behind `has_mx` and `is_mx_known_missing` */
-	bool has_mx;                /* the MX of a local domain points to us */
-	bool is_mx_known_missing;   /* all lookups finished and no MX points to us */
-	bool can_test;              /* `has_mx` is set and the ingress is accepting mail */
-	uint64_t generation;        /* changes when a relay breaks or recovers */
+	uint64_t domains_generation; /* input generation when the next two flags were last computed */
+	bool has_mx;                 /* the MX of a local domain points to us */
+	bool is_mx_known_missing;    /* all lookups finished and no MX points to us */
+	bool can_test;               /* `has_mx` is set and the ingress is accepting mail */
+	uint64_t generation;         /* changes when a relay breaks or recovers */
 
 	/* Relays that our card listed before the restart, sorted. Cleared when the first canary arrives. */
 	uint8_t adopted[CARD_SELECTED_MAX][KEY16_SIZE];

@@ -13,7 +13,7 @@
 #include "proto/context.h"
 
 enum {
-	CANARY_INTERVAL_MS = 200 * 1000, /* through a working relay; up to 250 s with jitter */
+	CANARY_INTERVAL_MS = 200 * 1000, /* between canaries to a working relay; jitter adds up to 25% */
 	CANARY_BROKEN_AFTER_MS = 30 * 1000,
 	CANARY_VALID_MS = 15 * 60 * 1000, /* how long a relay stays verified after an arrival */
 };
@@ -26,7 +26,7 @@ struct canary_failure {
 
 /* All zeroes for an untested relay. */
 struct canary_score {
-	int64_t arrived_ms;            /* the latest arrival */
+	int64_t arrived_ms;            /* when a canary last arrived */
 	int64_t failing_ms;            /* send time of the first failed canary since that arrival */
 	struct canary_failure failure; /* the latest failure */
 	bool is_broken;

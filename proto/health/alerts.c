@@ -130,7 +130,7 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	uint64_t now_s = (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
 	int64_t unseen_ms = ctx->now.mono_ms - max_ms(alert->failing_ms, ctx->started_ms);
 
-	/* Evidence of a recovery may never come, and that must not silence every later failure. */
+	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
 	if (alert->is_hidden && unseen_ms >= ALERT_HIDDEN_MS) {
 		alert->since_s = 0;
 		alert->is_raised = alert->has_local_copy = false;
@@ -159,7 +159,7 @@ static bool should_alert(const struct finding *warning)
 	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
 
 	if (warning->code == FINDING_DOMAIN_UNCLAIMED)
-		return warning->has_member; /* that relay has mail that will expire */
+		return warning->has_member; /* alert only if a relay has mail queued for it */
 	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
 		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
@@ -283,7 +283,7 @@ static bool is_resolved(
 
 	if (alert->is_failing || alert->is_hidden)
 		return false;
-	/* Delay the recovery notice as usual, so that it can include the backlog that the relays deliver. */
+	/* A verified domain resolves immediately, unless we alerted: then wait for the backlog to arrive. */
 	if (check != NULL && check->state == EVIDENCE_VERIFIED &&
 	        (!alert->is_raised || alert->failing_ms == 0))
 		return true;
@@ -339,7 +339,7 @@ static bool wants_local_copy(const struct alert *due)
 	return due->is_failing ? !due->has_local_copy : !due->is_raised;
 }
 
-/* Picks the kind of alert to send next, so that retries do not delay a copy for the postmaster. */
+/* Picks the kind of alert to send next, preferring one that still needs a copy for the postmaster. */
 static enum alert_kind next_kind(
         const struct alerts *alerts, const struct context *ctx, const struct path_checks *checks)
 {

@@ -30,10 +30,10 @@
 
 enum {
 	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
-	ALERT_START_MS = 60 * 1000,     /* after startup, other services may still be coming up */
+	ALERT_START_MS = 60 * 1000,     /* no alerts this soon after startup, while services come up */
 	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
-	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that reappears after this long counts as new */
+	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
 };
 
 struct alert {
@@ -45,8 +45,8 @@ struct alert {
 	/* Not persisted */
 	bool is_failing;    /* the subject was failing in the latest alerts_run() */
 	bool is_hidden;     /* not seen failing, but no evidence of recovery either */
-	int64_t failing_ms; /* when it last failed (monotonic); 0: not since meshd started */
-	bool is_in_request; /* the pending job covers it */
+	int64_t failing_ms; /* when last seen failing (monotonic); 0 if not since startup */
+	bool is_in_request; /* included in the running JOB_ALERT */
 };
 
 /* The two settings that say where alerts go. */
@@ -59,7 +59,7 @@ struct alert_destination {
 struct alerts {
 	struct alert *list; /* sorted by subject */
 	unsigned count;
-	struct alert_destination verified;   /* destination of the last alert; empty if it failed */
+	struct alert_destination verified;   /* where the last alert went; empty if sending failed */
 	struct alert_destination in_request; /* destination of the pending job; not persisted */
 	enum alert_kind kind_in_request;     /* kind of the pending job; not persisted */
 };

@@ -47,7 +47,7 @@ static struct finding check_answer(const struct context *ctx, const struct healt
         const struct name_server *server, const struct relay_health *serving, unsigned serving_count)
 {
 	struct finding finding = finding_make(FINDING_NONE, NULL, NULL);
-	bool has_fallback_address = false; /* an address at which our mail is deferred */
+	bool has_fallback_address = false; /* the answer includes a host that would defer our mail */
 	unsigned missing = 0;
 
 	finding_set_name(finding.host, server->name);

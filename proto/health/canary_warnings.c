@@ -4,7 +4,7 @@
 #include "proto/health/relay_health.h"
 #include "proto/membership/relay_selection.h"
 
-/* Continues the warning about a dead relay after our card has stopped selecting it. */
+/* Keeps warning about a dead relay even after our card has stopped selecting it. */
 static void check_long_offline_relays(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {

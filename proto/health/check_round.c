@@ -7,7 +7,7 @@ enum {
 	 * reports.
 	 */
 	REPORT_WAIT_MS = 600,      /* the minimum wait */
-	BAD_REPORT_WAIT_MS = 12000 /* if a relay's next report or delivery may clear a diagnosis */
+	BAD_REPORT_WAIT_MS = 12000 /* the wait if a relay's report could clear a diagnosis */
 };
 
 /* The arguments of the *_pending() functions below. */
@@ -38,8 +38,8 @@ static bool depends_on_a_report(const struct path_checks *checks)
 }
 
 /*
- * Returns true if probes are running while one of the local relays still lacks a result. Other relays are
- * ignored: a publisher of a large community is always probing some relay.
+ * Returns true if probes are running and one of our selected relays still has no result. Other relays are
+ * ignored, because a publisher in a large community is always probing one.
  */
 static bool is_probing_our_relay(const struct context *ctx, const struct health_inputs *inputs)
 {
@@ -54,8 +54,8 @@ static bool is_probing_our_relay(const struct context *ctx, const struct health_
 }
 
 /*
- * Returns true if to wait for canaries. If relays are known to be unable to deliver to us, we do not wait: a
- * canary would take a minute only to confirm that.
+ * Returns true if the round should wait for canaries. It does not wait if relays are known to be unable to
+ * deliver to us, since a canary would take a minute just to confirm that.
  */
 static bool awaits_canaries(const struct progress *progress)
 {

@@ -19,9 +19,9 @@ enum check_test {
 	CHECK_TESTS
 };
 
-/* All zeroes: no test is under way. */
+/* Zero-initialize before use. */
 struct check_round {
-	int64_t started_ms; /* monotonic */
+	int64_t started_ms; /* when the round started (monotonic) */
 	bool is_pending[CHECK_TESTS];
 };
 

@@ -4,9 +4,7 @@
 #include "proto/health/scan.h"
 
 enum {
-	/*
-	 * Time for all publishers to add a new key to their DNSKEY sets. Each polls the DS set every minute.
-	 */
+	/* Time allowed for all publishers to pick up a new key. They poll the DS set every minute. */
 	KEY_EXCHANGE_GRACE_MS = 180000,
 	VALIDATION_GRACE_MS = 30000, /* warn only after several lookups have failed */
 };

@@ -317,7 +317,7 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 		finding.preference = host->preference;
 		if (host->is_member_alias)
 			return finding;
-		/* A relay would defer this domain, so a 2xx or 5xx reply must come from another server. */
+		/* A relay would defer mail for this domain, so a host that replies 2xx or 5xx is not one. */
 		if (is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
 		        host->status != MX_HOST_REFUSES)
 			return proxied_host_finding(FINDING_MX_WRONG_NAME, host);

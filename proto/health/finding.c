@@ -69,7 +69,6 @@ bool finding_code_explains(enum finding_code cause, enum finding_code effect)
 	return has_cause(effect, cause);
 }
 
-/* Returns true if both names are set, and differ. */
 static bool are_different(const char *a, const char *b)
 {
 	return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;

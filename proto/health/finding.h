@@ -38,7 +38,7 @@ enum severity {
 	SEVERITY_INFO,    /* has no remedy: the operator can only wait */
 	SEVERITY_ADVICE,  /* has a remedy, but nothing is known to be broken */
 	SEVERITY_ACTION,  /* has a remedy, which the operator should apply */
-	SEVERITY_FAILING, /* like SEVERITY_ACTION, but even a warning causes HEALTH_FAILING */
+	SEVERITY_FAILING, /* like SEVERITY_ACTION, and also makes the overall state HEALTH_FAILING */
 };
 
 enum finding_code {
@@ -55,7 +55,8 @@ struct finding_type {
 	const char *name; /* stable: appears in JSON, metrics and the log */
 	enum stage stage;
 	enum severity severity;
-	unsigned causes[FINDING_CAUSES_MAX]; /* read them with finding_code_explains() */
+	/* findings that explain this one; see finding_code_explains() */
+	unsigned causes[FINDING_CAUSES_MAX];
 };
 
 /* Fields that do not apply to `code` are zero. */
@@ -64,18 +65,16 @@ struct finding {
 	enum stage found_in; /* the stage that produced this diagnosis */
 	int64_t since_ms;    /* when the condition began, or was first seen (monotonic) */
 	bool has_member;
-	uint8_t member[KEY_SIZE];           /* the member concerned, and the source of a remote `reason` */
+	uint8_t member[KEY_SIZE];           /* the member concerned, which may also have supplied `reason` */
 	char domain[DOMAIN_LENGTH_MAX + 1]; /* a mail domain */
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	char host[DOMAIN_LENGTH_MAX + 1]; /* a name server or an MX host */
 	uint16_t preference;              /* MX preference of `host` */
 	struct address address;
-	/*
-	 * It is safe to advise removing `host` or `member`: it is harmful or has left, and the others work.
-	 */
+	/* The remedy may advise removing `host` or `member`, which is harmful or gone while others work. */
 	bool is_removable;
-	uint64_t count;       /* messages */
-	int64_t expired_s;    /* wall clock */
+	uint64_t count;       /* usually a number of messages; see findings.def */
+	int64_t expired_s;    /* when the mail or signature expires or expired (Unix time) */
 	const char *detail;   /* a keyword such as "no-route"; static storage */
 	struct reason reason; /* text from a peer or tool; for display only */
 };
@@ -114,7 +113,7 @@ struct finding finding_with_detail(struct finding finding, const char *detail);
 /* Returns FINDING_PENDING for the test named by `detail`. `reason` is copied and may be NULL. */
 struct finding finding_pending(const char *detail, const struct reason *reason);
 
-/* Returns the diagnosis whose state is worse: broken, then untested. If they are equal, returns `first`. */
+/* Returns the worse of two diagnoses (broken is worse than untested), or `first` on a tie. */
 struct finding finding_worse(struct finding first, struct finding second);
 
 /* Copies `name` into the field `domain`, `pool` or `host` of a finding. */

@@ -63,7 +63,8 @@ static bool is_membership_synced(const struct warning_scan *scan)
 }
 
 /*
- * Our name stays in the pool for 14 days after the path is lost (SPEC 7.5), so no other check would notice.
+ * Warns if we have no trust path to a publisher. No other check would notice, because our name stays in the
+ * pool for another 14 days (SPEC 7.5).
  */
 static void check_path_to_publishers(struct warning_scan *scan)
 {

@@ -9,7 +9,7 @@
 
 enum {
 	STUCK_IN_A_ROW = 2, /* one stuck message does not mean the server is stuck */
-	TRANSFER_S = 30,    /* Postfix timestamps the start of a transfer, the ingress its end */
+	TRANSFER_S = 30,    /* slack: Postfix timestamps a transfer's start, the ingress its end */
 };
 
 /* Inputs for diagnosing one domain. */
@@ -18,7 +18,7 @@ struct home_facts {
 	const struct health_inputs *inputs;
 	const struct ingress_status *report;
 	const char *domain;
-	int64_t now_s; /* wall clock */
+	int64_t now_s; /* Unix time */
 };
 
 static struct finding plain_finding(enum finding_code code)
@@ -36,10 +36,7 @@ static struct finding finding_with_reason(enum finding_code code, const struct r
 
 static struct finding diagnose_machine(const struct home_facts *facts)
 {
-	/*
-	 * Check first for a clone (another machine with our key): it causes many other, intermittent
-	 * symptoms.
-	 */
+	/* Check for a clone (another machine with our key) first, as it causes many other symptoms. */
 	if (announce_is_cloned(facts->inputs->announce, facts->ctx))
 		return plain_finding(FINDING_IDENTITY_CLONED);
 	if (facts->inputs->host->lacks_vpn_address)
@@ -76,7 +73,7 @@ static struct finding diagnose_ingress(const struct home_facts *facts)
 		return overload_finding(FINDING_MTA_DEFERS, report, &report->server_reason);
 	if (ingress->is_running && report->server == SERVER_STATE_DEFERS)
 		return finding_make(FINDING_MTA_DEFERS, NULL, &report->server_reason);
-	/* Without space the ingress can't spool a message, and may be unable to report. */
+	/* A full disk stops the ingress from spooling mail, and possibly from writing its status. */
 	if (ingress->is_disk_full)
 		return plain_finding(FINDING_DISK_FULL);
 	if (!ingress->is_running)
@@ -117,7 +114,7 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return plain_finding(checked != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
-/* Returns a finding if the server deferred or rejected at least this many real messages in a row. */
+/* Returns a finding if the server's consecutive deferrals or rejections reach the given thresholds. */
 static struct finding find_streak(const struct home_facts *facts, unsigned deferrals, unsigned refusals)
 {
 	const struct streak *deferred = &facts->report->streaks.deferred;
@@ -209,8 +206,8 @@ static struct finding find_blocked_queue(const struct home_facts *facts, const s
 	int64_t last_s = stuck->times_s[stuck->count - 1];
 
 	/*
-	 * A message accepted well after the last stuck one was delivered, even if the stuck ones bypassed the
-	 * ingress.
+	 * The queue is moving if the server accepted more messages than are stuck, or one well after the last
+	 * stuck message. The second test works even if the stuck mail bypassed the ingress.
 	 */
 	if (accepted > stuck->count - first || count_accepted(facts, last_s + QUEUE_STALLED_S) > 0)
 		return plain_finding(FINDING_NONE);

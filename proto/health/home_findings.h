@@ -15,8 +15,8 @@
 enum {
 	DEFERRAL_WARNING_THRESHOLD = 2,  /* consecutive deferrals */
 	REJECTION_WARNING_THRESHOLD = 4, /* consecutive rejections, which are more common */
-	STREAK_UNTESTED_THRESHOLD = 10,  /* this many of either marks the server as untested */
-	QUEUE_STALLED_S = 10 * 60,       /* a message with no delivery attempt by then is stuck */
+	STREAK_UNTESTED_THRESHOLD = 10,  /* this many deferrals or rejections mark the server untested */
+	QUEUE_STALLED_S = 10 * 60,       /* a message with no delivery attempt for this long is stuck */
 };
 
 /* Returns the diagnosis for `domain`, or FINDING_NONE. A failure takes precedence over a pending test. */

@@ -36,7 +36,7 @@ enum {
 	 * for each member of the community: in a large one, beacons are sent less often.
 	 */
 	HEALTH_SILENCE_MS = 180000,
-	HEALTH_BEACON_SPACING_MS = 7000, /* for each member */
+	HEALTH_BEACON_SPACING_MS = 7000,
 };
 
 /* All pointers are borrowed, and none is NULL. */
@@ -158,7 +158,7 @@ const char *health_delivery_detail(const struct health_inputs *inputs, const str
 /* Returns true if a local domain uses no pool: none is configured, or the domain has only a static MX. */
 bool health_uses_no_pool(const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Returns the MX record that decides who owns a domain. The host is "" if `status` is NULL or has none. */
+/* Returns the MX record that determines a domain's owner. The host is "" if unknown or `status` is NULL. */
 struct mx_record health_mx_record(const struct mx_status *status);
 
 /* The schedule of one health check. With all zeroes, the check is due immediately. */

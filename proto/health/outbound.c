@@ -138,7 +138,10 @@ static struct blockage find_blockage(const struct context *ctx, const struct hea
 
 	if (queue->outbound_count > 0)
 		return (struct blockage){"queued", queue->outbound[0].count, &queue->outbound[0].reason};
-	/* Without an earlier login from this host, setup is unfinished or the sender is in a container. */
+	/*
+	 * Report a missing smarthost setting only if the last login came from this host. Otherwise, setup is
+	 * unfinished or the sender is in a container.
+	 */
 	if (queue->lacks_smarthost && !queue->is_unavailable && address_is_loopback(&port->login_client))
 		return (struct blockage){"no_smarthost", 0, NULL};
 	if (port->failed_logins >= FAILURE_THRESHOLD && port->failed_login_s >= recent_s)

@@ -20,7 +20,7 @@ struct exit_health {
 	/* If it is broken: "no_friend", "no_offer", "port_blocked", "at_limit" or "probe". Else NULL. */
 	const char *problem;
 	const struct exit_probe_result *probe; /* NULL until a probe completes */
-	int64_t probed_ms;                     /* monotonic */
+	int64_t probed_ms;                     /* when `probe` completed (monotonic) */
 	const struct exit_report *report;      /* as reported by the exit, or NULL */
 };
 

@@ -16,7 +16,7 @@ static bool came_through_relay(const struct public_client *client, const struct 
 	       (member_is_self(relay) || health_has_address(relay, &client->relay_address));
 }
 
-/* Returns the greatest age, in seconds, at which a message still counts. */
+/* Returns the maximum age, in seconds, at which a message still counts as evidence of reachability. */
 static int64_t age_max_s(
         const struct context *ctx, const struct reachability *reachability, const struct member *relay)
 {

@@ -12,7 +12,7 @@
 
 #include "proto/health/inputs.h"
 
-/* Long enough for a quiet weekend. Shorter than the four or five days after which senders give up. */
+/* Longer than a quiet weekend, but shorter than the four or five days after which senders give up. */
 enum { OUTSIDE_MAIL_VALID_S = 3 * 86400 };
 
 /*

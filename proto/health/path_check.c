@@ -133,7 +133,7 @@ static bool is_own_sole_relay(const struct path *path)
 		if (friend == NULL || !member_has_card(friend))
 			continue;
 		if (relay_is_long_offline(path->ctx, friend) && health_connected_count(path->inputs) > 0)
-			continue; /* a dead relay remains a warning after we deselect it */
+			continue; /* a dead, deselected relay only causes a warning */
 		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
 			return false;
 		knows_a_friend = true;
@@ -149,7 +149,7 @@ static bool is_dns_down(const struct path *path)
 	if (seen->failures > 0 && (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
 	                                  seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER))
 		return true;
-	/* A resolver on this machine or the router can pass the test above from its cache. */
+	/* A nearby resolver may answer from its cache while we are offline, so also check the audits. */
 	for (unsigned i = 0; i < settings->domain_count; i++) {
 		if (!domain_gets_no_dns_answer(path->inputs, settings->domains[i].text))
 			return false;
@@ -287,7 +287,7 @@ static struct finding diagnose_dns(const struct path *path)
 
 /* --- STAGE_MX --- */
 
-/* Classifies an MX host that names no member: is it a mistyped name in a pool? */
+/* Classifies a non-member MX host as either a mistyped pool name or an unrelated server. */
 static struct finding classify_mx_host(const struct path *path, const char *host)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -537,7 +537,6 @@ static struct finding diagnose_arrival(const struct path *path)
 
 /* --- All stages --- */
 
-/* Returns when our own server was last tested. */
 static int64_t mta_tested_ms(const struct path *path)
 {
 	return path->inputs->ingress->tested_ms;

@@ -21,7 +21,7 @@ struct path_check {
 	enum evidence_state state;
 	struct evidence stages[STAGES];
 	struct finding diagnosis; /* FINDING_NONE if all stages are verified */
-	int64_t changed_ms;       /* when `state` last changed (monotonic); 0: never ran */
+	int64_t changed_ms;       /* when `state` last changed (monotonic); 0 if unchecked */
 	struct mx_record mx;      /* last value seen, for change detection */
 	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
 	bool is_static;           /* `mx` is a static MX (static_mx.h) */

@@ -133,7 +133,9 @@ static struct finding *add_name_server(
 	return finding;
 }
 
-/* Returns true if a member is silent even though we have been connected long enough to receive its beacon. */
+/*
+ * Returns true if a member is silent even though we are connected and have run long enough to get its beacon.
+ */
 static bool is_silent(const struct warning_scan *scan, const struct member *member)
 {
 	const struct health_inputs *inputs = scan->inputs;

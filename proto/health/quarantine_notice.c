@@ -23,8 +23,8 @@ static uint64_t wall_s(const struct context *ctx)
 }
 
 /*
- * Derives the pause from the restored wall time of the last notice. A time in the future (the clock was
- * set back) counts as now.
+ * Reapplies the one-notice-a-day limit after a restart. If the last notice is dated in the future (the clock
+ * was set back), it counts as just sent.
  */
 static void resume(struct quarantine_notice *notice, const struct context *ctx)
 {
@@ -71,7 +71,7 @@ bool quarantine_notice_on_result(
 {
 	struct buffer value = {.max = SIZE_MAX};
 
-	if (result->error != JOB_OK) /* the agent logs it */
+	if (result->error != JOB_OK) /* the agent logs the error */
 		return false;
 	notice->last = (struct notice_record){.sent_s = wall_s(ctx), .newest_s = notice->job_newest_s};
 	schema_write(&value, &record_schema, &notice->last);

@@ -18,11 +18,11 @@
 /* All zeroes: no notice was ever sent. */
 struct quarantine_notice {
 	struct notice_record {
-		uint64_t sent_s;   /* when the last notice was sent (Unix time); 0: never */
-		uint64_t newest_s; /* the newest message that it covered (Unix time) */
+		uint64_t sent_s;   /* when the last notice was sent (Unix time), or 0 */
+		uint64_t newest_s; /* Unix time of the newest message in that notice */
 	} last;
 	bool is_restored;      /* `last` was just restored; the daily limit is not applied yet */
-	uint64_t job_newest_s; /* the newest message that the notice in flight covers (Unix time) */
+	uint64_t job_newest_s; /* Unix time of the newest message in the notice being sent */
 };
 
 /* Restores what was persisted. Ignores invalid records. */

@@ -150,7 +150,7 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	if (concern_of(worst) == CONCERN_UNTESTABLE)
 		return relay_health_awaiting_mx();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
-	/* If all relays fail, the fault is more likely ours. */
+	/* Suggest removal only if another relay works; otherwise the problem is probably on our side. */
 	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_verified &&
 	                       !member_is_self(worst->relay) && loses_mail(worst);
 	return finding;

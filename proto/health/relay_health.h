@@ -21,7 +21,7 @@ struct relay_health {
 	bool is_connected;                    /* it is this server, or we have a session with it */
 	bool is_reached;                      /* reached from the Internet by us or a publisher */
 	int64_t outside_mail_s;               /* outside_mail_time_s(), or 0 if `is_reached` */
-	bool has_recent_outside_mail;         /* that mail is recent enough to substitute for a probe */
+	bool has_recent_outside_mail;         /* `outside_mail_s` is recent enough to replace a probe */
 	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
 	bool is_untestable;                   /* no MX points to us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is unverified; NULL if verified or untested */
@@ -31,7 +31,7 @@ struct relay_health {
 	uint64_t missed;                      /* the result of canary_monitor_missed() */
 };
 
-/* Describes the relays that our card selects and that serve us, in the card's order. Returns their number. */
+/* Fills `list` with the selected relays that serve us, in card order, and returns the count. */
 unsigned relay_health_list(const struct context *ctx, const struct health_inputs *inputs,
         struct relay_health list[CARD_SELECTED_MAX]);
 
@@ -39,9 +39,7 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 struct finding relay_health_finding(
         enum finding_code code, const uint8_t *member, const struct canary_failure *failure);
 
-/*
- * Create and recognize the FINDING_CANARY_PENDING that means no canary can be sent until an MX points to us.
- */
+/* These create and recognize the finding "no canary can be sent until an MX points to us". */
 struct finding relay_health_awaiting_mx(void);
 bool relay_health_is_awaiting_mx(const struct finding *finding);
 

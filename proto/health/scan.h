@@ -39,7 +39,7 @@ struct finding *warning_put(struct warning_scan *scan, struct finding finding);
 struct finding *warning_add(struct warning_scan *scan, enum finding_code code, const uint8_t *member,
         const struct reason *reason);
 
-/* Returns true if the monotonic time `since_ms` (0: never) lies more than `duration_ms` in the past. */
+/* Returns true if `since_ms` (monotonic) is nonzero and more than `duration_ms` ago. */
 bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64_t duration_ms);
 
 /* Returns entry `index` of the `friends` file as a member, or NULL if it is blocked. */

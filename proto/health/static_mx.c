@@ -19,7 +19,7 @@ bool static_mx_is_eligible(const struct relay_health *relay)
 bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
 {
-	/* Our beacon says "down" until the first probe of our relay, and for a moment after it. */
+	/* At startup, our beacon reports the MTA as down until shortly after the first probe. */
 	bool is_starting = member_is_self(relay->relay) &&
 	                   relay->decision.condition == RELAY_CONDITION_MTA_DOWN &&
 	                   !reason_is_set(&inputs->mta->reason);
@@ -41,7 +41,7 @@ bool static_mx_awaits_probe(
 	return false;
 }
 
-/* Returns true if there are addresses to print. Without any, a remedy would leave the name empty. */
+/* Returns true if we have addresses to suggest. Otherwise, the remedy would leave the MX host with none. */
 static bool can_print_addresses(const struct comparison *comparison)
 {
 	bool wants_any = false;

@@ -69,7 +69,7 @@ static void check_relay_mta(struct warning_scan *scan)
 	const struct health_inputs *inputs = scan->inputs;
 	const struct observation *probe = task_get(scan->ctx, JOB_MTA_PROBE, NO_SUBJECT);
 
-	/* A probe that could not run leaves the relay's state as it was. */
+	/* If the probe could not run, the MTA's state is stale, so report it as untested. */
 	if (probe->failures > 0 && settings_has_relay_mta(scan->settings) &&
 	        (inputs->mta->is_up || !inputs->mta->is_known))
 		warning_put(scan, finding_pending("relay_mta", probe->reason))->found_in = STAGE_NONE;
@@ -123,7 +123,8 @@ static void check_alerts(struct warning_scan *scan)
 }
 
 /*
- * JOB_DELEGATION tests the resolver first. If it fails for another reason, the resolver's state is unknown.
+ * Warns if the resolver is down. JOB_DELEGATION tests the resolver first; if that job fails for any other
+ * reason, the resolver is reported as untested.
  */
 static void check_resolver(struct warning_scan *scan)
 {
@@ -290,7 +291,7 @@ static struct finding *add_deferral(
 	        finding_with_detail(finding_make(FINDING_MTA_DEFERS, relay, &stats->reason), "reported"));
 }
 
-/* Warns about the first domain whose messages wait at the local relay, because our server defers them. */
+/* Warns about the first domain whose mail is queued at the local relay because our server defers it. */
 static void check_local_relay_queue(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -306,7 +307,7 @@ static void check_local_relay_queue(struct warning_scan *scan)
 	}
 }
 
-/* Warns about the first domain whose messages our MTA defers, or that `relay` holds. */
+/* Warns about the first domain whose mail is on hold at `relay` or is being deferred by our server. */
 static void check_reported_queue(struct warning_scan *scan, const struct member *relay)
 {
 	const struct relay_report *report = health_report_of(scan->inputs, relay);
@@ -398,7 +399,7 @@ static void check_homes(struct warning_scan *scan)
 		if (memcmp(home->target.member, scan->ctx->key, KEY_SIZE) == 0)
 			continue; /* home_findings.c covers our own home */
 		if (settings_former(scan->settings, home->target.member) != NULL)
-			continue; /* it matters only while mail is queued: see friend_removal_warnings.c */
+			continue; /* friend_removal_warnings.c covers former friends */
 		if (home->status != HOME_UNKNOWN && home->status != HOME_GOOD)
 			warning_add(scan, FINDING_FRIEND_HOME_DOWN, home->target.member, &home->reason)
 			        ->since_ms = home->since_ms;
@@ -614,8 +615,8 @@ int64_t warnings_deadline(const struct warnings *warnings)
 /* --- The summary --- */
 
 /*
- * Returns a diagnosis of the domains that are in `state`, or NULL. Prefers the latest stage: such a domain is
- * further in its setup, so its mail may depend on us already.
+ * Returns the diagnosis of a domain in `state`, or NULL. Prefers the domain that fails at the latest stage,
+ * because it is further along in setup and its mail may already depend on us.
  */
 static const struct finding *worst_diagnosis(const struct path_checks *checks, enum evidence_state state)
 {

@@ -17,7 +17,7 @@
 
 /* Zero-initialize before use. */
 struct warnings {
-	struct finding *list; /* those about this server first */
+	struct finding *list; /* warnings about this server come first */
 	unsigned count;
 	struct health_timer timer;
 };
@@ -29,13 +29,16 @@ enum health_state {
 	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
 	HEALTH_MAIL_ARRIVES,    /* each local domain has passed all stages of its path check */
 	HEALTH_UNTESTED,        /* no local domain is broken, but at least one is untested; see `cause` */
-	HEALTH_FAILING,         /* see `cause` */
+	HEALTH_FAILING,         /* a domain is broken or a warning is critical; see `cause` */
 	HEALTH_STATES
 };
 
 struct health_summary {
 	enum health_state state;
-	/* For HEALTH_UNTESTED, HEALTH_FAILING and FINDING_LEAVING, else NULL. Valid until the next check. */
+	/*
+	 * The finding behind HEALTH_UNTESTED or HEALTH_FAILING, or FINDING_LEAVING; otherwise NULL. Valid
+	 * until the next check.
+	 */
 	const struct finding *cause;
 };
 

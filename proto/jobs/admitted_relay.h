@@ -14,7 +14,7 @@ static const uint8_t local_relay_key[KEY_SIZE] = {0};
 struct admitted_relay {
 	uint8_t key[KEY_SIZE];
 	uint8_t pin[PIN_SIZE];           /* client certificate pin, from its card */
-	struct address public4, public6; /* from its card; length 0: none */
+	struct address public4, public6; /* from its card; empty if it has none */
 	int64_t until_s;                 /* when admission ends (Unix time); 0 for a current relay */
 };
 
@@ -29,7 +29,7 @@ struct exit_pin {
 /* A local domain whose MX now points to another member (moved_domains.h). */
 struct moved_domain {
 	char *domain;                /* owned */
-	uint8_t (*exempt)[KEY_SIZE]; /* owned: the relays that may have a static route for it */
+	uint8_t (*exempt)[KEY_SIZE]; /* keys of relays that may have a static route for the domain; owned */
 	unsigned exempt_count;
 };
 
@@ -41,9 +41,7 @@ struct roster_request {
 	unsigned exit_count;
 	struct moved_domain *moved; /* owned; sorted by domain */
 	unsigned moved_count;
-	/*
-	 * Wall-clock time of the last `meshctl check`. Changing it makes the ingress probe the server again.
-	 */
+	/* Time of the last `meshctl check` (Unix ms). A change makes the ingress probe the server again. */
 	int64_t checked_ms;
 };
 

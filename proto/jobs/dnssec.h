@@ -13,7 +13,7 @@
 /* A zone sent to or returned by the signer. */
 struct wire_zone {
 	uint32_t serial;   /* request: the last SOA serial used; result: the new SOA's serial */
-	int64_t expires_s; /* result: when its signatures expire, wall clock */
+	int64_t expires_s; /* result only: when the signatures expire (Unix time) */
 	/* RRs in wire format, uncompressed. Only the result has an SOA record, which comes last. */
 	struct buffer records;
 };
@@ -21,7 +21,7 @@ struct wire_zone {
 /* --- JOB_POOL_DNSSEC --- */
 
 enum {
-	POOL_KEYS_MAX = 16, /* DS records, and keys in a DNSKEY set: one for each name server */
+	POOL_KEYS_MAX = 16,                  /* limit on DS records and DNSKEYs; each name server has one */
 	POOL_COPIES_MAX = POOL_KEYS_MAX + 1, /* one more for our own name server, before it is delegated */
 };
 
@@ -75,7 +75,7 @@ struct pool_dnssec_result {
 	struct reason reason;               /* if DS_UNKNOWN or DS_NOT_VALIDATED */
 	struct ds_record ds[POOL_KEYS_MAX]; /* untrusted if DS_NOT_VALIDATED */
 	unsigned ds_count;
-	uint32_t ds_ttl_s, ns_ttl_s; /* in the parent zone; 0: it has no such record */
+	uint32_t ds_ttl_s, ns_ttl_s; /* TTLs in the parent zone; 0 if there is no such record */
 	/* Unverified validity period of the parent's DS signature (Unix time); 0 if none. */
 	int64_t inception_s, expiration_s;
 	struct zone_copy *copies; /* owned */
@@ -98,7 +98,7 @@ enum dane_status {
 
 struct dane_host {
 	char name[DOMAIN_LENGTH_MAX + 1];
-	bool has_tlsa; /* validated, for port 25 */
+	bool has_tlsa; /* has a DNSSEC-validated TLSA record for port 25 */
 };
 
 struct dane_answer {

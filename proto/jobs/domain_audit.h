@@ -13,7 +13,7 @@
 enum {
 	AUDIT_HOSTS_MAX = 16, /* MX hosts that are tested; senders try far fewer */
 	/*
-	 * More than our relays can have (8 relays, 2 families), so a truncated list includes a bogus address.
+	 * One more than our relays can have (8 relays, 2 families), so truncation cannot hide a wrong answer.
 	 */
 	AUDIT_ADDRESSES_MAX = 17,
 };
@@ -26,17 +26,18 @@ struct audited_server {
 	struct reason reason; /* why it did not answer */
 
 	bool is_alias;             /* the domain is a CNAME; the records are those of its target, if any */
-	struct mx_record *records; /* by preference, then host; owned */
+	struct mx_record *records; /* sorted by preference, then host; owned */
 	unsigned record_count;
-	uint32_t ttl_s;                  /* TTL of `records` */
-	enum signature_status signature; /* if DELEGATION_SIGNED: the worse of DNSKEY and MX */
-	int64_t expires_s;               /* expiry (Unix time), if SIGNATURE_EXPIRED */
+	uint32_t ttl_s; /* TTL of `records` */
+	/* if DELEGATION_SIGNED: the worse of the DNSKEY and MX signatures */
+	enum signature_status signature;
+	int64_t expires_s; /* expiry (Unix time), if SIGNATURE_EXPIRED */
 };
 
 /* In ascending precedence: a host with several addresses gets the highest status of any of them. */
 enum mx_host_status {
 	MX_HOST_UNREACHABLE, /* no public address, no SMTP session, or it blocks only us */
-	MX_HOST_OURS,        /* this machine, or the server in the setting `home`; the ingress tests it */
+	MX_HOST_OURS,        /* this machine or the `home` server; tested by the ingress instead */
 	MX_HOST_DEFERS,      /* 4xx, at or before RCPT for postmaster */
 	MX_HOST_ACCEPTS,
 	MX_HOST_REFUSES, /* 5xx for the user or the domain, or it is a null MX (RFC 7505) */
@@ -51,7 +52,7 @@ struct audited_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* as in struct mx_record */
 	uint16_t preference;              /* lowest preference that any name server returned */
 	enum mx_host_status status;
-	bool is_member_alias; /* a CNAME to a member's name; does not prove ownership (SPEC 8.2) */
+	bool is_member_alias; /* a CNAME for a member's name, which relays ignore (SPEC 8.2) */
 	bool has_other_ipv4;  /* it has a public IPv4 address that is not our server's */
 	struct reason reason; /* its reply, or why there is none */
 	struct address addresses[AUDIT_ADDRESSES_MAX]; /* complete only if MX_HOST_STATIC */

@@ -32,7 +32,7 @@ struct exit_port_result {
 struct exit_names_result {
 	enum exit_names names;
 	char helo[DOMAIN_LENGTH_MAX + 1]; /* may be an address literal */
-	char ptr[DOMAIN_LENGTH_MAX + 1];  /* "": none */
+	char ptr[DOMAIN_LENGTH_MAX + 1];  /* "" if there is no PTR record */
 };
 
 extern const struct schema exit_port_request_schema, exit_port_result_schema, exit_names_result_schema;

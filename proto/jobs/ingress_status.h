@@ -21,14 +21,14 @@ enum {
 	PROXY_REFUSALS_MAX = 32,
 	MESSAGE_TIMES_MAX = 32,
 	PUBLIC_CLIENTS_PER_RELAY = 4, /* several, so that members do not displace external clients */
-	PUBLIC_CLIENTS_MAX = 32,      /* for eight relays */
+	PUBLIC_CLIENTS_MAX = 32,      /* enough for eight relays */
 };
 
 /* The result of the last postmaster probe. */
 enum server_state {
 	SERVER_STATE_UNKNOWN, /* not probed yet, or no domain is claimed */
 	SERVER_STATE_OK,
-	/* rejects even postmaster, so its 5xx replies are treated as temporary */
+	/* the server rejects even postmaster, so its 5xx replies are treated as temporary */
 	SERVER_STATE_NO_POSTMASTER,
 	SERVER_STATE_DOWN,   /* no connection, reply or verified TLS: relays get 421 */
 	SERVER_STATE_DEFERS, /* it answers 4xx, or ends the session with a reply before MAIL */
@@ -84,7 +84,7 @@ struct canary_arrival {
 /* Consecutive deferrals or rejections of real messages by the mail server. */
 struct streak {
 	uint64_t count;       /* if 0, the other fields are meaningless */
-	int64_t last_s;       /* Unix time */
+	int64_t last_s;       /* Unix time of the latest failure */
 	struct reason reason; /* the last reply */
 };
 
@@ -133,7 +133,7 @@ struct ingress_status {
 	struct reason listen_reason; /* why the ingress is not listening */
 	enum server_state server;
 	struct reason server_reason;    /* its reply, or why there is none; "" if SERVER_STATE_OK */
-	int64_t probed_ms;              /* wall clock: start of the last finished round of probes; 0: none */
+	int64_t probed_ms;              /* when the last completed probe round began (Unix ms), or 0 */
 	struct checked_domain *domains; /* latest per-domain results, sorted by name; owned */
 	unsigned domain_count;
 	struct checked_domain lacking; /* unused, but present in files from version 1.1 */
@@ -143,8 +143,8 @@ struct ingress_status {
 	uint32_t size_limit; /* SIZE last advertised by the server, in bytes; 0 if none */
 	bool accepts_ipv6;   /* the server can see an IPv6 client */
 	uint64_t quarantine_count, quarantine_bytes;
-	int64_t quarantine_newest_s; /* Unix time; 0: it is empty */
-	int64_t kept_last_s;         /* when a message last came from a queue (Unix time); 0: never */
+	int64_t quarantine_newest_s; /* Unix time of the newest quarantined message, or 0 */
+	int64_t kept_last_s;         /* when queued mail last arrived from a relay (Unix time), or 0 */
 	struct relay_count *counts;  /* covers the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
 	struct canary_arrival *canaries; /* recent arrivals, unordered; grown by array_add() */

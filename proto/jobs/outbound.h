@@ -31,7 +31,7 @@ enum {
 /* An address from which an exit sends. */
 struct spf_sender {
 	struct address address;
-	bool is_dynamic; /* it may change */
+	bool is_dynamic; /* the address may change */
 	bool is_former;  /* a former exit's address; only an exact "ip4:" match counts */
 	bool is_listed;  /* result only: the SPF record authorizes it */
 };

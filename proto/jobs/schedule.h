@@ -43,6 +43,6 @@ struct task {
 	int64_t retry_max_ms; /* `retry_ms` doubles up to this limit; 0 for no backoff */
 	unsigned batch_max;   /* subjects per job, all with the same owner; 0 means 1 */
 	unsigned jobs_max;    /* concurrent jobs per owner; 0 means 1 */
-	bool stores_result;   /* store the latest result in the observation; excludes `batch_max` */
+	bool stores_result;   /* keep the latest result for task_get(); not allowed with `batch_max` */
 	bool is_paced;        /* an owner with a backlog starts `jobs_max` jobs a second at most */
 };

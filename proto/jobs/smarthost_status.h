@@ -31,11 +31,11 @@ struct outbound_day {
 struct bounces {
 	struct outbound_day days[OUTBOUND_DAYS]; /* indexed by the day modulo OUTBOUND_DAYS */
 	unsigned day_count;
-	uint32_t series; /* bounces in the latest series */
+	uint32_t series; /* length of the latest run of bounces */
 	int64_t last_s;
 	char recipient[REASON_SIZE]; /* recipient of the last bounced message */
 	struct reason reason;
-	int64_t retried_s; /* the first message to that recipient's domain since then */
+	int64_t retried_s; /* when mail was first sent to that domain after the bounce */
 };
 
 struct smarthost_status {
@@ -44,7 +44,7 @@ struct smarthost_status {
 
 	int64_t login_s; /* last successful login */
 	struct address login_client;
-	uint64_t failed_logins; /* since `login_s`; any host that can reach the port can cause them */
+	uint64_t failed_logins; /* failures since `login_s`, from any host that can reach the port */
 	int64_t failed_login_s;
 	struct address failed_client;
 

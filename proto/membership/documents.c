@@ -90,9 +90,9 @@ static struct member *find_author(const struct members *members, struct bytes do
 /* --- Cards --- */
 
 /*
- * Installs the staged card of `author`. If it pins no TLS key but the previous card did, keeps the previous
- * home (port and pins) and returns false: the member may be rebuilding its server, and its mail must stay
- * queued meanwhile.
+ * Installs the staged card of `author` and returns true if it should be persisted. If it pins no TLS key but
+ * the previous card did, keeps the previous port and pins and returns false: the member may be rebuilding its
+ * server, and its mail must stay queued meanwhile.
  */
 static bool install_card(struct members *members, struct member *author)
 {
@@ -145,7 +145,7 @@ static bool fits_size_quota(const struct members *members, const struct member *
 	size_t total = other_cards_bytes(members, author) + length;
 	bool fits_share = (double)length <= author->share * CARDS_BYTES_MAX;
 
-	/* Shares alone are not a bound: an attacker can pass one share from key to key. */
+	/* A hard limit is needed too, because an attacker can reuse one share with a series of keys. */
 	return total <= (fits_share ? CARDS_BYTES_HARD_MAX : CARDS_BYTES_MAX);
 }
 

@@ -23,7 +23,7 @@ enum { CARDS_BYTES_HARD_MAX = 2 * CARDS_BYTES_MAX };
 /* Describes a newly installed document. */
 struct document_update {
 	struct member *author; /* NULL if not in the member table */
-	bool is_card;          /* else a beacon */
+	bool is_card;          /* false for a beacon */
 	bool is_significant;   /* a card, or a beacon that changed or shows that its author is back */
 };
 

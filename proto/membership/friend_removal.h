@@ -29,7 +29,7 @@ struct friend_removal {
 	bool was_its_relay;          /* we relayed for the peer, so it expects our FAREWELL */
 	bool has_received_farewell;  /* the peer holds no mail for us and will queue no more */
 	bool has_sent_farewell;      /* we hold no mail for the peer and have sent it FAREWELL */
-	int64_t farewell_arrival_ms; /* monotonic: when our FAREWELL should have arrived; not persisted */
+	int64_t farewell_arrival_ms; /* when our FAREWELL should have arrived (monotonic); not persisted */
 
 	struct friend_removal_refs {
 		bool has_route;      /* we route a domain to the peer */
@@ -67,7 +67,7 @@ typedef struct friend_removal_refs (*friend_removal_refs_fn)(const void *data, c
 void friend_removals_run(struct friend_removals *removals, struct context *ctx, struct members *members,
         friend_removal_refs_fn find_removal_refs, const void *data);
 
-/* Record that `key` refused our session or sent FAREWELL. Unknown peers are ignored. */
+/* These record that `key` refused our session or sent FAREWELL. Unknown peers are ignored. */
 void friend_removals_on_refusal(
         struct friend_removals *removals, struct context *ctx, const uint8_t key[KEY_SIZE]);
 void friend_removals_on_farewell(

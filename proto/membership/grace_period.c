@@ -100,7 +100,7 @@ static void update_tenure(struct context *ctx, struct member *member)
 		set_tenure(ctx, member, 0, 0);
 }
 
-/* Sorts by tenure, longest first. */
+/* Sorts members by how long they were admitted, longest first. */
 static int compare_tenures(const void *a, const void *b)
 {
 	const struct member *left = *(struct member *const *)a;

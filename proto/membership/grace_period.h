@@ -32,11 +32,11 @@ void grace_period_restore(struct members *members, struct bytes value);
 void grace_period_note_reached(
         struct context *ctx, struct member *member, enum family family, const struct address *address);
 
-/* Returns the public address of `member` that may be probed; length 0: there is none. */
+/* Returns the member's public address if it may be probed, or else an empty address. */
 struct address grace_period_probed_address(const struct member *member, enum family family);
 
 /*
- * Updates each entry's tenure and appends members in their grace period to `members->ranked`. Call it after a
- * trust graph walk, while `is_member` is set only for admitted members.
+ * Updates each entry's tenure (the period it was admitted for) and appends members in their grace period to
+ * `members->ranked`. Call after a trust graph walk, while `is_member` is set only for admitted members.
  */
 void grace_period_apply(struct members *members, struct context *ctx);

@@ -30,19 +30,19 @@ enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
 /* A signed document in wire format. */
 struct raw_document {
-	uint8_t *data; /* owned; NULL: none */
+	uint8_t *data; /* owned; NULL if there is no document */
 	size_t length;
 	struct version version;
-	int64_t received_ms; /* monotonic: when this version first arrived */
+	int64_t received_ms; /* when this version first arrived (monotonic) */
 };
 
 /* The rate limiter for one kind of document of one member; see rate_limit.h. */
 struct document_limit {
 	struct token_bucket bucket;
-	/* Cost multiplier last applied, derived from the member's share; 0: none yet. */
+	/* Cost multiplier last applied, derived from the member's share; 0 before the first document. */
 	int64_t cost_factor;
 	struct raw_document deferred; /* newest document held back by the rate limit */
-	int64_t deferred_signed_ms;   /* monotonic: when it was signed, if it is a beacon */
+	int64_t deferred_signed_ms;   /* signing time of a deferred beacon (monotonic) */
 };
 
 struct member {
@@ -50,19 +50,19 @@ struct member {
 
 	/* Set by trust_graph.c */
 	bool is_member;            /* admitted, or in its grace period */
-	bool was_admitted;         /* before the latest walk */
+	bool was_admitted;         /* it was admitted before the latest graph walk */
 	unsigned distance;         /* hops along its best path: 0 for ourselves, 1 for a friend */
 	uint8_t sponsor[KEY_SIZE]; /* our friend at the start of that path; a friend is its own sponsor */
 	double share;              /* fraction of our resources, in (0, 1]; shares sum to at most 1 */
-	struct address public[FAMILIES]; /* from its card, if public; length 0: none */
+	struct address public[FAMILIES]; /* addresses from its card; empty unless public */
 	/* Precomputed beacon.reached entry for each public address (SPEC 11.3). */
 	uint8_t reached_entries[FAMILIES][REACHED_ENTRY_SIZE];
 
 	/* Set by grace_period.c, on publishers only */
 	bool in_grace_period; /* no longer admitted, but its name stays in the zone (SPEC 7.5) */
-	int64_t admitted_s;   /* Unix time of first admission; 0: not in the zone */
-	int64_t lost_s;       /* Unix time when the grace period began; 0: not started */
-	struct address reached_at[FAMILIES]; /* where we last reached its relay; length 0: never */
+	int64_t admitted_s;   /* Unix time of first admission; 0 if not in the zone */
+	int64_t lost_s;       /* Unix time when the grace period began, or 0 */
+	struct address reached_at[FAMILIES]; /* where we last reached its relay; empty if never */
 
 	/* Set by friend_removal.c */
 	bool is_friendship_over; /* not a mutual friend, even if its card still lists us */
@@ -79,11 +79,11 @@ struct member {
 	struct beacon beacon; /* a view of beacon_raw */
 	int64_t beacon_ms;    /* monotonic signing time, from the reported age; may be negative */
 	struct document_limit beacon_limit;
-	int64_t last_seen_ms; /* monotonic time of its latest beacon or message; 0: none */
+	int64_t last_seen_ms; /* when its latest beacon or message was seen (monotonic), or 0 */
 
 	/* Set by relay_selection.c */
 	int64_t earlier_downtime_ms; /* how long it had been silent when meshd last stopped */
-	unsigned stored_downtime_h;  /* the value in the state DB; 0: no record */
+	unsigned stored_downtime_h;  /* hours of downtime recorded in the state DB, or 0 */
 };
 
 struct members {
@@ -97,11 +97,11 @@ struct members {
 	uint64_t card_counter;    /* number of cards installed since startup */
 	size_t card_bytes;        /* size of all installed cards */
 	bool is_stale;            /* a card was installed since `generation` was last incremented */
-	bool may_have_deferred;   /* false: no entry has a deferred document */
+	bool may_have_deferred;   /* if false, no entry has a deferred document */
 	uint64_t derived_counter; /* quotas and public addresses are computed up to this card_counter */
-	/* Monotonic: the earliest time at which a changed card may trigger a graph walk. */
+	/* The earliest time at which a changed card may trigger a graph walk (monotonic). */
 	int64_t walk_allowed_ms;
-	int64_t walk_ms; /* monotonic: when the trust graph is walked next */
+	int64_t walk_ms; /* when the next graph walk is due (monotonic) */
 };
 
 /* Sets up a zeroed table with one entry, for our own `key`. */

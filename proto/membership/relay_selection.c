@@ -122,9 +122,7 @@ static bool is_eligible(const struct context *ctx, const struct member *member)
 
 static void compute_rank(const struct context *ctx, const struct member *member, uint8_t rank[HASH_SIZE])
 {
-	/*
-	 * Our key shifts the start of the week, so that members do not all change relays at the same moment.
-	 */
+	/* Offset the week by our key, so that members do not all change relays at the same moment. */
 	int64_t shift_ms = ctx->key[0] * (SAMPLE_PERIOD_MS / 256);
 	uint8_t week = (uint8_t)((ctx->now.wall_ms + shift_ms) / SAMPLE_PERIOD_MS);
 	crypto_generichash_state state;

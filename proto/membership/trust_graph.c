@@ -20,7 +20,7 @@ enum {
 	LISTED_KEYS_PER_MS = 100,
 };
 
-/* A path by which `member` can be admitted. Its last hop comes from `introducer`. */
+/* A trust path that reaches `member` through its friend `introducer`. */
 struct path {
 	double share;
 	struct member *member;

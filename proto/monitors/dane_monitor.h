@@ -14,7 +14,7 @@
 
 /* Zero-initialize before use. */
 struct dane_monitor {
-	struct dane_answer *list; /* sorted by domain; DANE_UNKNOWN only while no lookup has succeeded */
+	struct dane_answer *list; /* sorted by domain; failed lookups never overwrite a result */
 	unsigned count;
 	uint64_t mx_generation; /* the MX monitor's change counter, as last seen */
 };

@@ -59,7 +59,7 @@ const struct spf_sender *exit_monitor_spf_sender(
 static bool may_forget(const struct context *ctx, const struct address *former)
 {
 	if (address_compare(former, &ctx->settings->public4) == 0)
-		return true; /* the home has moved to that machine */
+		return true; /* the address is now ours */
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
 		const struct spf_sender *sender =
 		        exit_monitor_spf_sender(ctx, ctx->settings->domains[i].text, former);

@@ -18,7 +18,7 @@
 
 #define PERSIST_EXIT_ADDRESS "exit-address "
 
-enum { USED_ADDRESSES_MAX = SPF_SENDERS_MAX - EXITS_MAX }; /* one lookup covers these and all exits */
+enum { USED_ADDRESSES_MAX = SPF_SENDERS_MAX - EXITS_MAX }; /* one SPF job fits these plus all exits */
 
 /* All pointers are borrowed. */
 struct exit_monitor_inputs {
@@ -35,15 +35,15 @@ struct exit_target {
 	struct address address; /* see exit_address() */
 };
 
-/* All zeroes: no exits. */
+/* Zero-initialize before use. */
 struct exit_monitor {
-	struct exit_target targets[EXITS_MAX]; /* sorted by key; only those whose card we have */
+	struct exit_target targets[EXITS_MAX]; /* exits whose cards we have, sorted by key */
 	unsigned count;
 	struct address used[USED_ADDRESSES_MAX]; /* addresses of current and former exits */
 	unsigned used_count;
 };
 
-/* Returns the address from which an exit sends; length 0: unknown. `report` may be NULL. */
+/* Returns the exit's source address, or an empty one if unknown. `report` may be NULL. */
 struct address exit_address(const struct card *card, const struct exit_report *report);
 
 /* Restores a record of the kind PERSIST_EXIT_ADDRESS. */
@@ -56,14 +56,14 @@ void exit_monitor_run(
 /* Returns the exit with this key, or NULL. */
 const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if one of the used addresses no longer belongs to an exit. */
+/* Returns true if no current exit has `address`. */
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
 
 /* Returns what the last SPF lookup for `domain` found for `address`, or NULL if it has no answer. */
 const struct spf_sender *exit_monitor_spf_sender(
         const struct context *ctx, const char *domain, const struct address *address);
 
-/* Build the requests; see struct task_hooks. */
+/* These build the JOB_EXIT_PROBE and JOB_SPF_LOOKUP requests; see struct task_hooks. */
 bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct context *ctx,
         const uint8_t key[KEY_SIZE], struct job_request *request);
 bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct context *ctx,

@@ -23,13 +23,13 @@ enum {
 
 /* Zero-initialize before use. */
 struct unclaimed_domains {
-	struct domain_name sample[UNCLAIMED_SAMPLE_MAX]; /* for the next lookup */
+	struct domain_name sample[UNCLAIMED_SAMPLE_MAX]; /* domains to look up next */
 	unsigned sample_count;
 	uint32_t report_count; /* number of reports that `sample` was drawn from */
 
 	struct unclaimed_domain {
 		struct domain_name name;
-		int64_t deferred_ms; /* its latest report (monotonic) */
+		int64_t deferred_ms; /* when its mail was last deferred (monotonic) */
 	} found[UNCLAIMED_FOUND_MAX];
 	unsigned found_count;
 };
@@ -43,7 +43,7 @@ void unclaimed_domains_run(struct unclaimed_domains *unclaimed, struct context *
 /* Returns the monotonic time (ms) at which unclaimed_domains_run() next has work, or NEVER_MS. */
 int64_t unclaimed_domains_deadline(const struct unclaimed_domains *unclaimed);
 
-/* Moves the sample into a lookup. */
+/* Builds a lookup request for the sampled domains and clears the sample. */
 bool unclaimed_domains_prepare(struct unclaimed_domains *unclaimed, struct job_request *request);
 
 /* Stores the result of a JOB_MX_HERE, which is borrowed. A failed lookup changes nothing. */

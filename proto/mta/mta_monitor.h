@@ -21,10 +21,10 @@ struct mta_monitor {
 	bool is_up;           /* the MTA accepts a transaction; false until `is_known` */
 	bool is_deferring;    /* down, replying 4xx because of a local problem such as a full disk */
 	int64_t since_ms;     /* when `is_up` last changed (monotonic) */
-	struct reason reason; /* why it is down or not known; else "" */
+	struct reason reason; /* why the MTA is down or could not be probed, or empty */
 
-	bool has_high_port, has_mail_loop; /* as in struct mta_probe_result */
-	bool is_certificate_unusable, is_certificate_expiring, is_renewal_overdue; /* likewise */
+	bool has_high_port, has_mail_loop; /* these and the next three: see struct mta_probe_result */
+	bool is_certificate_unusable, is_certificate_expiring, is_renewal_overdue;
 
 	struct mx_pins default_key; /* pin of the TLS key last shown without SNI, if any */
 	uint64_t generation;        /* changes with `is_known`, `is_up`, `has_*` and `default_key` */

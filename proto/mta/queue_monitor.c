@@ -6,7 +6,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten intervals */
+enum { LISTING_VALID_MS = 10 * 60 * 1000 }; /* ten polling intervals */
 
 enum { EMPTY_LOSS_SHOWN_S = 86400 };
 
@@ -58,7 +58,7 @@ void queue_monitor_set_domains(struct queue_monitor *queue, const char *const *d
 	queue->domains = copies;
 	queue->domain_count = count;
 	drop_unmonitored(queue);
-	if (count == 0) { /* without domains no listing runs, so these would stay stale */
+	if (count == 0) { /* no more listings will run, so clear their results */
 		queue->lacks_smarthost = queue->is_low_on_space = queue->is_failing = queue->is_unavailable =
 		        false;
 		queue->outbound_count = queue->lost_count = 0;

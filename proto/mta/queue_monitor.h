@@ -29,11 +29,11 @@ struct queue_monitor {
 	bool is_failing;      /* the latest listing failed or was incomplete: `list` may miss mail */
 	bool is_unavailable;  /* the latest listing failed altogether, so no quota can be enforced */
 	struct reason reason; /* why the listing failed; else "" */
-	int64_t listed_ms;    /* start of the latest complete listing; 0: none yet */
+	int64_t listed_ms;    /* when the latest complete listing started, or 0 */
 	uint64_t generation;  /* incremented after every listing */
 
-	/* Set if the queue was found deleted recently enough to report. */
-	int64_t lost_s;           /* wall clock; 0: there is none */
+	/* Set if the queue was recently found to have been deleted */
+	int64_t lost_s;           /* when the deletion was noticed (Unix time), or 0 */
 	struct queue_stats *lost; /* the last listing before the deletion */
 	unsigned lost_count;
 

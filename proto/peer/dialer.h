@@ -20,10 +20,10 @@ enum {
 
 struct dial_target {
 	uint8_t key[KEY_SIZE];
-	int64_t next_ms;    /* monotonic: the next dial, unless a connection exists */
-	int64_t backoff_ms; /* the latest delay between two dials; 0: none */
-	int64_t since_ms;   /* monotonic: when the session came up, or the failures began */
-	/* Monotonic: the friend counts as connected until then; NEVER_MS while a session is up. */
+	int64_t next_ms;    /* when to dial next if not connected (monotonic) */
+	int64_t backoff_ms; /* current delay between dials; 0 if not backing off */
+	int64_t since_ms;   /* when the session came up or the failures began (monotonic) */
+	/* The friend counts as connected until this time (monotonic); NEVER_MS while a session is up. */
 	int64_t connected_until_ms;
 	unsigned failures;           /* failed attempts since the last session */
 	enum disconnect error;       /* latest failure; DISCONNECT_NONE if connected or not tried */

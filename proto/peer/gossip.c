@@ -27,7 +27,7 @@ struct gossip_peer {
 	uint8_t requested[WANT_ENTRIES_MAX][KEY_SIZE]; /* our outstanding WANT entries */
 	unsigned requested_count;
 	uint64_t announced_counter; /* cards up to this card_counter have been announced */
-	int64_t full_have_ms;       /* monotonic: when the next full HAVE is due */
+	int64_t full_have_ms;       /* when the next full HAVE is due (monotonic) */
 	uint64_t last_want_read;    /* value of peer.reads when the peer last sent WANT */
 	unsigned served_count;      /* number of cards that the peer requested in that read */
 };
@@ -60,8 +60,8 @@ void gossip_set_last_card(struct gossip *gossip, const struct card *card)
 }
 
 /*
- * Returns true if our card with this `seq` (its signing time) predates this process and we still need such a
- * card.
+ * Returns true if we are still looking for our last card from before startup, and `seq` (a signing time)
+ * predates startup.
  */
 static bool is_last_card(const struct gossip *gossip, const struct context *ctx, uint64_t seq)
 {
@@ -178,7 +178,7 @@ void gossip_on_peer_up(
 {
 	struct gossip_peer *state = state_of(gossip, peer);
 
-	/* The state may be left from a session that this one replaces. */
+	/* Discard any state left over from the previous session. */
 	free(state->offers);
 	*state = (struct gossip_peer){.offers = NULL};
 	memcpy(state->key, peer->key, KEY_SIZE);

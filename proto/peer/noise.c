@@ -144,7 +144,7 @@ static void mix_key(struct noise_handshake *handshake, const uint8_t shared[NOIS
 	sodium_memzero(out, sizeof out);
 }
 
-/* EncryptAndHash(): appends `plain` at `*out`, and advances it. Before the first key nothing is encrypted. */
+/* EncryptAndHash(): writes `plain` to `*out`, encrypted once there is a key, and advances `*out`. */
 static void encrypt_and_hash(struct noise_handshake *handshake, struct bytes plain, uint8_t **out)
 {
 	size_t length = plain.length + (handshake->cipher.has_key ? NOISE_TAG_SIZE : 0);
@@ -157,7 +157,7 @@ static void encrypt_and_hash(struct noise_handshake *handshake, struct bytes pla
 	*out += length;
 }
 
-/* DecryptAndHash(): reads `plain_length` bytes and their tag at `*in`, and advances it. */
+/* DecryptAndHash(): reads `plain_length` bytes and their tag from `*in` and advances `*in`. */
 static enum result decrypt_and_hash(
         struct noise_handshake *handshake, const uint8_t **in, size_t plain_length, uint8_t *out)
 {

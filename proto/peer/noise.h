@@ -25,7 +25,7 @@ enum {
 	NOISE_TAG_SIZE = 16,
 	NOISE_MESSAGE_MAX = 65535,
 	NOISE_OVERHEAD_MAX = 2 * NOISE_KEY_SIZE + 2 * NOISE_TAG_SIZE, /* per handshake message */
-	NOISE_MESSAGES = 3,                                           /* in the handshake */
+	NOISE_MESSAGES = 3,                                           /* messages in a handshake */
 };
 
 /* CipherState (Noise §5.1). */

@@ -501,7 +501,7 @@ static enum peer_input on_message(struct peers *peers, struct context *ctx, stru
 	}
 	if (!peer->is_up)
 		return establish(peers, ctx, peer) ? PEER_INPUT_UP : PEER_INPUT_NONE;
-	/* Not in establish(): a former friend that dials us refuses only after we have accepted it. */
+	/* The peer has accepted us. establish() is too early to tell: a peer that dials can still refuse. */
 	friend_removals_on_session(&peers->friend_removals, ctx, peer->key);
 	return message->type == MESSAGE_PING ? PEER_INPUT_NONE : PEER_INPUT_MESSAGE;
 }
@@ -580,7 +580,7 @@ static void maintain(struct peers *peers, struct context *ctx, struct peer *peer
 /* Returns the monotonic time of the next dial; NEVER_MS while a session is up or a dial is in progress. */
 static int64_t dial_ms(const struct peers *peers, const struct dial_target *target)
 {
-	bool is_up = target->connected_until_ms == NEVER_MS; /* the usual case needs no search */
+	bool is_up = target->connected_until_ms == NEVER_MS; /* fast path: avoids the search below */
 
 	return is_up || is_connected_or_dialing(peers, target->key) ? NEVER_MS : target->next_ms;
 }

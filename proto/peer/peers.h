@@ -31,27 +31,26 @@ struct peer {
 	uint8_t key[KEY_SIZE]; /* the key we dialed or that authenticated; otherwise zeros */
 	struct endpoint endpoint;
 	bool is_outgoing;
-	bool is_up;                 /* both sides have accepted the session */
-	bool is_closed;             /* closed, but not freed yet */
-	int64_t opened_ms;          /* monotonic */
-	int64_t received_ms;        /* monotonic: when we last received bytes */
-	int64_t sent_ms;            /* monotonic: when we last sent a message */
-	uint64_t reads;             /* number of peers_on_bytes() calls */
-	bool wants_refresh;         /* a REFRESH from this peer is pending */
-	int64_t refresh_allowed_ms; /* monotonic: the earliest time to carry out the next REFRESH */
-	struct address
-	        observed_address;    /* our public address, from the peer's latest SEEN_AT; length 0: none */
-	struct address sent_seen_at; /* the peer's public address, as we last sent it in SEEN_AT */
+	bool is_up;                      /* both sides have accepted the session */
+	bool is_closed;                  /* closed, but not freed yet */
+	int64_t opened_ms;               /* when the connection was opened (monotonic) */
+	int64_t received_ms;             /* when we last received bytes (monotonic) */
+	int64_t sent_ms;                 /* when we last sent a message (monotonic) */
+	uint64_t reads;                  /* number of peers_on_bytes() calls */
+	bool wants_refresh;              /* a REFRESH from this peer is pending */
+	int64_t refresh_allowed_ms;      /* earliest time to act on the next REFRESH (monotonic) */
+	struct address observed_address; /* our public address per the peer's SEEN_AT, or empty */
+	struct address sent_seen_at;     /* the peer's public address, as we last sent it in SEEN_AT */
 };
 
 /* A peer that authenticated but was refused. One entry per source address. */
 struct unknown_peer {
 	uint8_t key[KEY_SIZE];
 	struct endpoint endpoint;
-	int64_t seen_ms; /* monotonic */
+	int64_t seen_ms; /* when it was last refused (monotonic) */
 };
 
-/* Zero it, then set `identity`. */
+/* Zero-initialize, then set `identity`. */
 struct peers {
 	struct identity identity;
 	struct peer **list;
@@ -69,7 +68,7 @@ struct peers {
 enum peer_input {
 	PEER_INPUT_NONE,    /* nothing is left, or the connection was closed */
 	PEER_INPUT_UP,      /* the session has just come up */
-	PEER_INPUT_MESSAGE, /* any message but PING, REFUSE and ERROR, which are handled here */
+	PEER_INPUT_MESSAGE, /* a message other than PING, REFUSE, FAREWELL or ERROR */
 };
 
 /*
@@ -98,15 +97,14 @@ const struct peer *peers_on_closed(
 /* Buffers `bytes` from connection `id`. Returns its peer, or NULL. Then call peers_next() until NONE. */
 struct peer *peers_on_bytes(struct peers *peers, struct context *ctx, uint32_t id, struct bytes bytes);
 
-/* Processes buffered bytes of `peer`. A `*message` is borrowed until the next call. */
+/* Processes the peer's buffered input. `*message` remains valid until the next call. */
 enum peer_input peers_next(
         struct peers *peers, struct context *ctx, struct peer *peer, struct message *message);
 
-/* Records a REFRESH or SEEN_AT. PING, REFUSE and ERROR are handled by peers_next(). */
+/* Records a REFRESH or SEEN_AT. peers_next() handles the other session-level messages. */
 bool peers_on_message(struct peers *peers, const struct received *received);
 
-/* Sends keepalives, ends sessions that are silent or no longer allowed, and dials the friends that are due.
- */
+/* Sends keepalives, closes silent or disallowed sessions, and dials the friends that are due. */
 void peers_run(struct peers *peers, struct context *ctx, const struct members *members);
 
 /* Returns the monotonic time (ms) at which peers_run() next has work, or NEVER_MS. */

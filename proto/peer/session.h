@@ -32,7 +32,7 @@ void identity_init(struct identity *identity, const uint8_t secret[64], const ui
 
 enum session_state {
 	SESSION_HANDSHAKE,
-	SESSION_AUTHENTICATED, /* the peer has proved its key; messages flow */
+	SESSION_AUTHENTICATED, /* the peer's key is verified and messages can be exchanged */
 	SESSION_DEAD,          /* after any error; nothing more is read */
 };
 
@@ -42,8 +42,8 @@ struct session {
 	struct noise_cipher send;
 	struct noise_cipher recv;
 	uint8_t peer_key[KEY_SIZE];     /* valid once authenticated */
-	uint8_t instance_key[KEY_SIZE]; /* the peer's; it changes when the peer restarts */
-	struct hello hello;             /* the peer's; valid once authenticated */
+	uint8_t instance_key[KEY_SIZE]; /* the peer's instance key; changes when it restarts */
+	struct hello hello;             /* the peer's hello; valid once authenticated */
 	/* A handshake payload decrypted successfully, so the peer is not just a port scanner. */
 	bool speaks_protocol;
 	uint8_t *input; /* received, not yet processed */

@@ -20,9 +20,9 @@
 struct name_server {
 	char pool[DOMAIN_LENGTH_MAX + 1];
 	char name[DOMAIN_LENGTH_MAX + 1];
-	struct address address; /* length 0: it has no usable IPv4 address */
-	uint8_t key[KEY_SIZE];  /* the member that runs it (SPEC 10.1); zeroes: unknown */
-	bool is_authoritative;  /* it answered for the pool; else the fields after `reason` are unset */
+	struct address address; /* its IPv4 address; empty if none is usable */
+	uint8_t key[KEY_SIZE];  /* the member that runs it (SPEC 10.1), or all zeroes */
+	bool is_authoritative;  /* it answered for the pool; if not, it has no serial or records */
 	struct reason reason;   /* why it is not authoritative */
 	uint32_t serial;
 	uint16_t key_tag; /* tag of the key that signs its zone; 0 if unsigned */
@@ -31,7 +31,7 @@ struct name_server {
 	bool lacks_own_name; /* it has no address for our KEY16.POOL, so our mail bounces */
 	struct address own_addresses[NAME_ADDRESSES_MAX]; /* its A and AAAA records for that name */
 	unsigned own_address_count;
-	struct address address6; /* its IPv6 address, for the glue in the zone; length 0: none */
+	struct address address6; /* its IPv6 address, used for glue records; may be empty */
 };
 
 /* Zero-initialize before use. All times are monotonic. */
@@ -60,7 +60,7 @@ void delegation_find_publishers(struct delegation *delegation, const struct memb
 /* Clears the name servers if no pool is configured, since no lookup would replace them. */
 void delegation_apply_settings(struct delegation *delegation, const struct settings *settings);
 
-/* Shortens the intervals if `card_seq`, the seq of our card, has changed. */
+/* Speeds up polling if our card's seq has changed. */
 void delegation_on_card(struct delegation *delegation, const struct context *ctx, uint64_t card_seq);
 
 /*

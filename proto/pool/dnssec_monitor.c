@@ -41,16 +41,14 @@ const struct pool_dnssec *dnssec_monitor_get(const struct dnssec_monitor *monito
 
 bool pool_clock_is_suspect(const struct pool_dnssec *pool, struct timestamp now)
 {
-	/*
-	 * Express the time of the answer in the current wall clock, so that an old answer can still check it.
-	 */
+	/* Date the answer using the current wall clock, so that a clock change since then is detected too. */
 	int64_t answered_s = (now.wall_ms - (now.mono_ms - pool->answered_ms)) / 1000;
 
 	/* Nothing validates with a wrong clock, so after state loss an unvalidated DS must count too. */
 	if (!pool_has_ds(pool) && !pool->seems_to_have_ds)
 		return false;
 	if (pool->expiration_s == 0)
-		return !pool->is_confirmed; /* a validation checks the clock too */
+		return !pool->is_confirmed; /* successful validation implies a correct clock */
 	return answered_s < pool->inception_s - CLOCK_ERROR_MAX_S ||
 	       answered_s > pool->expiration_s + CLOCK_ERROR_MAX_S;
 }

@@ -36,7 +36,7 @@ struct pool_key {
 
 /* The DNSSEC state of one pool. All times are monotonic. */
 struct pool_dnssec {
-	char pool[DOMAIN_LENGTH_MAX + 1]; /* "": the slot is free */
+	char pool[DOMAIN_LENGTH_MAX + 1]; /* "" if the slot is free */
 	struct pool_key keys[POOL_KEYS_MAX];
 	unsigned key_count;
 	bool is_confirmed; /* `keys` were validated since startup, not just restored */

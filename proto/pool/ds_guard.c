@@ -157,7 +157,7 @@ bool copy_is_bogus(enum copy_verdict verdict)
 	       verdict != COPY_GOOD;
 }
 
-/* Returns how many of the pool's delegated name servers have `verdict`; all, for COPY_VERDICTS. */
+/* Counts the pool's delegated name servers that have `verdict`. COPY_VERDICTS counts all of them. */
 static unsigned count_servers(const struct guard_view *view, enum copy_verdict verdict)
 {
 	unsigned count = 0;
@@ -234,7 +234,7 @@ static void advise_record(struct guard_advice *advice, struct ds_record ds, cons
 		advice->records[advice->record_count++] = (struct advised_record){ds, publisher};
 }
 
-/* Adds the DS of our own key to `advice`. It comes from our card, never from an answer. */
+/* Adds the DS record for our key to `advice`. The key comes from our card, since DNS could be forged. */
 static void advise_own_ds(const struct guard_view *view, struct guard_advice *advice)
 {
 	const struct member *self = view->members->self;
@@ -247,7 +247,7 @@ static void advise_own_ds(const struct guard_view *view, struct guard_advice *ad
 static int64_t own_ns_wait_ms(const struct guard_view *view, const struct pool_key *key)
 {
 	int64_t now_ms = view->ctx->now.mono_ms;
-	/* A cached old DS set would invalidate our DNSKEY set, and a cached old DNSKEY set our answers. */
+	/* Our answers fail validation at resolvers that have cached the old DS or DNSKEY set. */
 	int64_t ds_cached_until_ms = key->seen_ms + (int64_t)view->pool->ds_ttl_s * 1000;
 	int64_t keys_cached_until_ms = (key->served_ms != 0 ? key->served_ms : now_ms) + ZONE_TTL_MS;
 

@@ -32,7 +32,7 @@ enum copy_verdict {
 	COPY_INVALID,
 	COPY_EXPIRED,
 	COPY_NOT_YET_VALID,
-	COPY_UNKNOWN_KEY, /* served at our address, but the key is not ours and has no DS */
+	COPY_UNKNOWN_KEY, /* the zone at our address is signed by an unknown key with no DS */
 	COPY_STALE,       /* there is no DS yet, and its publisher has stopped signing */
 	COPY_NO_DS,       /* the pool has DS records, but none for this server's key */
 	COPY_MISSING_KEY, /* its DNSKEY set lacks the key of another name server */
@@ -57,9 +57,9 @@ enum guard_step {
 	STEP_ENABLE_DNSSEC,     /* add the first DS records in one change; `records` has ours */
 	STEP_ADD_DS,            /* add our DS, which is in `records` */
 	STEP_ASK_FOR_DS,        /* another publisher has to print its DS */
-	STEP_WAIT_TO_ADD_NS,    /* wait for `wait_ms` at least, for caches to expire */
+	STEP_WAIT_TO_ADD_NS,    /* wait at least `wait_ms` for caches to expire */
 	STEP_ADD_NS,            /* add our NS record; if we do not publish, any publisher's */
-	STEP_WAIT_TO_REMOVE_DS, /* wait for `wait_ms`, for caches to expire */
+	STEP_WAIT_TO_REMOVE_DS, /* wait `wait_ms` for caches to expire */
 	STEP_REMOVE_DS,         /* delete the `records` */
 	STEP_NONE,
 	GUARD_STEPS

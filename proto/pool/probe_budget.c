@@ -19,7 +19,7 @@ static const struct {
 
 struct probe_account {
 	uint8_t sponsor[KEY_SIZE];
-	struct address address; /* all-zero bytes (never a public address) for a whole family */
+	struct address address; /* all-zero bytes if the account covers a whole address family */
 	struct token_bucket bucket;
 };
 
@@ -80,7 +80,7 @@ static void remove_refilled_accounts(struct probe_budget *budget, int64_t now_ms
 	budget->count = kept;
 }
 
-/* Charges both accounts for this number of `probes`, which may be negative. */
+/* Charges `probes` to the sponsor's per-family and per-address accounts. A negative number refunds. */
 static void charge_accounts(struct probe_budget *budget, const uint8_t sponsor[KEY_SIZE],
         const struct address *address, int64_t now_ms, int probes)
 {

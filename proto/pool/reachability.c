@@ -303,7 +303,7 @@ static enum reach next_reach(
 {
 	if (status == RELAY_PROBE_CONFIRMED)
 		return REACH_REACHED;
-	/* A wrong host that falls silent may return, so only a success clears it. */
+	/* An unrelated server that stops answering may come back, so only a success clears this state. */
 	if (status == RELAY_PROBE_WRONG_HOST || result->reach == REACH_WRONG_HOST)
 		return REACH_WRONG_HOST;
 	/* At a dynamic address, an earlier success says nothing about who has the address now. */

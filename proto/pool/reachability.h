@@ -28,14 +28,14 @@ enum {
 
 /* Probe results for one address of one relay. Times are monotonic; 0 means unset. */
 struct probe_result {
-	struct address address; /* a change resets all other fields; length 0: nothing to probe */
+	struct address address; /* empty if there is nothing to probe; a change resets all fields */
 	unsigned pool_index;    /* the probe uses the relay's host name in this pool (modulo pool_count) */
 
 	int64_t probed_ms;              /* end of the latest probe; reachability_refresh() resets it to 0 */
 	bool has_status;                /* at least one probe job ran to completion */
 	enum relay_probe_status status; /* result of the latest completed probe */
-	struct reason reason;           /* unless RELAY_PROBE_CONFIRMED */
-	int64_t failing_ms;             /* the first failure since the latest success */
+	struct reason reason;           /* why that probe failed, if it did */
+	int64_t failing_ms;             /* when the current run of failures began */
 	enum reach reach;               /* conclusion from all probes so far */
 	bool was_reached;               /* at least one probe succeeded */
 };
@@ -50,10 +50,10 @@ struct reachability {
 	struct probe_target *targets; /* sorted by key */
 	unsigned target_count;
 	uint64_t members_generation; /* member generation that `targets` was built from */
-	bool has_new_result;         /* since the latest reachability_run() */
+	bool has_new_result;         /* a result arrived since the last reachability_run() */
 	struct probe_budget budget;
 
-	uint64_t generation; /* changes with an address or a `reach` */
+	uint64_t generation; /* changes when any result's `address` or `reach` does */
 
 	/* Reached relays for our beacon, sorted. Non-publishers list only relays that have no pool. */
 	uint8_t reached[REACHED_ENTRIES_MAX][REACHED_ENTRY_SIZE];

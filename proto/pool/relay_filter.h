@@ -18,17 +18,17 @@ struct member; /* proto/membership/members.h */
 enum reach {
 	REACH_UNPROBED,
 	REACH_REACHED,
-	REACH_SILENT,    /* senders go on to the next address: no connection, 4xx, or no pinned TLS key */
+	REACH_SILENT,    /* no connection, 4xx or wrong TLS key; senders try the next address */
 	REACH_WRONG_HOST /* a server answers without the relay's key, so mail would bounce */
 };
 
 /* Whether a relay is listed, and why. */
 enum listing {
-	LISTING_REACHED,     /* listed */
+	LISTING_REACHED,     /* listed because it is reachable */
 	LISTING_FAIL_OPEN,   /* listed although it is silent, because fewer than half would remain */
 	LISTING_LAST_RESORT, /* listed although the card excludes it, because no other is reachable */
 	LISTING_EXCLUDED,    /* not listed, because the card excludes it */
-	LISTING_SILENT,      /* this and the rest: not listed, for the matching `enum reach` reason */
+	LISTING_SILENT,      /* not listed; this and the next two mirror enum reach */
 	LISTING_UNPROBED,
 	LISTING_WRONG_HOST,
 	LISTINGS
@@ -39,9 +39,9 @@ struct relay_verdict {
 	const struct member *relay; /* not read by the filter */
 	bool is_excluded;           /* excluded by the member's card */
 	bool has_dynamic_address;
-	enum reach reach; /* at its IPv4 address */
+	enum reach reach; /* reachability of its IPv4 address */
 
-	enum listing listing; /* the result */
+	enum listing listing; /* set by relay_filter() */
 };
 
 /* Sets `listing` in each of the `count` relays of one member. */

@@ -58,7 +58,7 @@ unsigned zone_relays(const struct zone_view *view, const struct member *member,
 	return count;
 }
 
-/* Mixes a set of KEY16s into `digest`. A collision only delays a zone by some seconds. */
+/* Mixes a set of KEY16s into `digest`. A collision only delays a zone update by a few seconds. */
 static uint64_t digest_relays(uint64_t digest, struct bytes relays)
 {
 	enum { MULTIPLIER = 1000003 };
@@ -196,7 +196,7 @@ static void add_address(struct builder *builder, const char *owner, const struct
 		record->address = *address;
 }
 
-/* Adds an NS, MX or SRV record, unless `target` is empty. */
+/* Adds an NS or SRV record, unless `target` is empty. */
 static void add_pointer(struct builder *builder, const char *owner, enum zone_type type, const char *target)
 {
 	struct zone_record *record = target[0] != '\0' ? add_record(builder, owner, type) : NULL;
@@ -456,7 +456,7 @@ static void add_glue(struct builder *builder, const char *name)
 	}
 }
 
-/* Adds the NS records as in the parent zone, with glue; if it has none, one for our own host name. */
+/* Copies the NS records and glue from the parent zone. If it has none, adds an NS record for ourselves. */
 static void add_name_servers(struct builder *builder)
 {
 	const struct delegation *delegation = builder->view->delegation;

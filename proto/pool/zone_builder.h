@@ -3,18 +3,18 @@
  * Zone builder: computes the records of a pool zone from what this publisher knows (SPEC 10.2, 10.5).
  *
  *   POOL                      NS       as in the parent zone; until it has any, this publisher
- *   POOL                      DNSKEY   our key, and those that a DS names (dnssec_monitor.h)
+ *   POOL                      DNSKEY   our key, and those with a DS record (dnssec_monitor.h)
  *   KEY16.POOL                A, AAAA  the member's listed relays (relay_filter.h), else as *.POOL
  *   _25._tcp.KEY16.POOL       TLSA     the keys of all its relays, listed or not, and ours
  *   _spf.KEY16.POOL           TXT      the public addresses of its exits
  *   NAME-KEY8.POOL            A, AAAA  a relay's public addresses
  *   _25._tcp.NAME-KEY8.POOL   TLSA     its keys
- *   _relays._smtp._tcp.POOL   SRV      relays that are reached, for programs
+ *   _relays._smtp._tcp.POOL   SRV      reachable relays, for service discovery
  *   *.POOL                    A        our own address, where the relay answers 4xx, so that no mail bounces
  *   *.POOL                    TLSA     our keys, so that no signed denial of a TLSA record exists, which
  *                                      could be replayed to turn DANE off for a member
  *
- * Every RRset has a bound (zone_record.h). Records under a member's name depend only on that member, its
+ * RRset sizes are limited (zone_record.h). Records under a member's name depend only on that member, its
  * relays and its exits. A record whose name would be too long is omitted.
  *
  * No state, no I/O. Aborts when out of memory.

@@ -29,13 +29,13 @@ struct zone_publisher {
 		unsigned pending_count;          /* number of pending records */
 		uint8_t served_hash[HASH_SIZE];  /* hash of the records that the agent accepted */
 		bool is_current;                 /* the zone was built since `inputs_hash` last changed */
-		int64_t sent_s;                  /* wall clock: when the agent last got the zone */
+		int64_t sent_s;                  /* when the zone was last sent to the agent (Unix time) */
 		bool is_failing;
 	} zones[POOLS_MAX];               /* indexed like the pools in the settings */
 	struct publication *publications; /* the published relays at the latest build, sorted */
 	unsigned publication_count;
 	bool is_ready;                  /* warm-up is complete (SPEC 10.6) */
-	int64_t built_ms;               /* the latest build (monotonic); 0: none */
+	int64_t built_ms;               /* when the zones were last built (monotonic), or 0 */
 	uint64_t relays_digest;         /* zone_relays_digest() at that build */
 	uint8_t inputs_hash[HASH_SIZE]; /* zone_hash_inputs() at that build */
 	int64_t next_ms;                /* when zone_publisher_run() next has work (monotonic) */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * One record of a pool zone, as EFFECT_ZONE hands it to the agent (SPEC 10.2). The agent adds the SOA,
+ * One record of a pool zone, as passed to the agent in EFFECT_ZONE (SPEC 10.2). The agent adds the SOA record
  * and signs the zone.
  */
 #pragma once

@@ -9,7 +9,7 @@
 struct claim_source {
 	uint8_t member[KEY_SIZE];
 	uint64_t card_counter;
-	size_t domains_length; /* bytes; the limit on domains (SPEC 7.2) can change it without a new card */
+	size_t domains_length; /* in bytes; can change without a new card (domain quota, SPEC 7.2) */
 	bool is_new;           /* the latest claims_update() reread this card */
 
 	/* Used only during claims_update(): whether the source stays, and its index in the new array */

@@ -26,7 +26,7 @@ struct home_state {
 	struct reason reason;     /* the home's reply or the error, unless HOME_GOOD */
 	int64_t since_ms;         /* when `status` last changed to or from HOME_GOOD */
 	struct next_hop verified; /* the latest next hop that presented a pinned TLS key */
-	uint32_t size_limit;      /* bytes, as last advertised by the ingress; 0: unknown */
+	uint32_t size_limit;      /* message size limit in bytes advertised by the ingress, or 0 */
 	bool is_failing;          /* its probes have been failing for 15 s or more */
 	unsigned recoveries;      /* times the home came back after a possible outage */
 

@@ -44,7 +44,7 @@ struct mx_status {
 	uint64_t generation; /* the monitor's generation when the verdict or the owner last changed */
 	enum mx_verdict verdict;
 	uint8_t owner[KEY16_SIZE]; /* if MX_VERDICT_MEMBER: the key that wins by SPEC 8.3 */
-	char *host;                /* the owner's MX host; without an owner, the least preferred; "": no MX */
+	char *host;                /* the owner's MX host, else the least preferred one, else "" */
 	uint16_t preference;       /* MX preference of `host` */
 	bool is_static;            /* there is an owner, but none of its MX hosts is in a pool */
 	unsigned record_count;
@@ -56,10 +56,7 @@ struct mx_status {
 	struct mx_record *pool_records;
 	unsigned pool_record_count;
 
-	/*
-	 * Status of the latest lookup. MX_LOOKUP_OK if the whole job failed, since the domain is not to
-	 * blame.
-	 */
+	/* Status of the latest lookup. MX_LOOKUP_OK if the whole job failed, which is a local problem. */
 	enum mx_lookup_status last_lookup;
 	const struct reason *reason; /* why the lookup failed, or empty; see reason_store() */
 
@@ -70,7 +67,7 @@ struct mx_status {
 struct mx_monitor {
 	struct mx_status *list; /* sorted by domain */
 	unsigned count;
-	uint64_t generation; /* changes with a verdict or an owner */
+	uint64_t generation; /* changes when any domain's verdict or owner does */
 };
 
 /* A domain to be monitored. The pointers are borrowed for the call. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/overload.h"
 
-enum { LARGE_BYTES = 1 << 20 }; /* 100 messages below this take no more space than one of maximum size */
+enum { LARGE_BYTES = 1 << 20 }; /* smaller messages are not worth evicting to free disk space */
 
 struct usage {
 	unsigned sessions;

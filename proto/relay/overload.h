@@ -18,8 +18,8 @@ enum { OVERLOAD_WAIT_S = 30 };
 
 struct client_session {
 	struct endpoint client, server;
-	uint64_t received_bytes; /* an upper bound on the size of its unfinished message */
-	bool is_recent;          /* it began within the last OVERLOAD_WAIT_S */
+	uint64_t received_bytes; /* an upper bound on the size of the message in progress */
+	bool is_recent;          /* the session began within the last OVERLOAD_WAIT_S */
 	bool is_evicted;
 };
 
@@ -29,5 +29,5 @@ struct client_session {
  */
 void overload_free_sessions(struct client_session *sessions, unsigned count, unsigned waiting);
 
-/* Evicts sessions with large messages to free `missing_bytes`. One always remains, so that it can finish. */
+/* Evicts sessions with large messages to free `missing_bytes`, always leaving one to finish. */
 void overload_free_disk(struct client_session *sessions, unsigned count, uint64_t missing_bytes);

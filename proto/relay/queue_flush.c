@@ -16,7 +16,7 @@ struct flush_state {
 	uint8_t member[KEY_SIZE];
 	bool is_wanted;
 	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
-	int64_t next_missed_ms;  /* earliest time of a flush for an outage that the probes missed */
+	int64_t next_missed_ms;  /* earliest next flush for an outage that the probes missed */
 	int64_t backoff_ms;      /* delay between missed-outage flushes; reset on recovery */
 	unsigned recoveries;     /* last seen home_state.recoveries */
 	unsigned resumptions;    /* last seen route_owner.resumptions */

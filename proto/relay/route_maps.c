@@ -32,7 +32,7 @@ static void add_probe_hosts(const struct context *ctx, struct route_maps_request
 	}
 }
 
-/* Adds the table, which may take megabytes, in one allocation. */
+/* Copies the route table into `request`. It can be megabytes, so the array is allocated up front. */
 static void add_routes(
         const struct context *ctx, const struct routes *routes, struct route_maps_request *request)
 {
@@ -50,10 +50,7 @@ static void add_routes(
 
 		if (route_state_delivers(entry.state) && pin_conflicts_exclude(&conflicts, &entry.next_hop))
 			entry.state = ROUTE_ON_HOLD;
-		/*
-		 * A route that was imported from the MTA's tables is left unchanged there, until its owner is
-		 * known or it is closed.
-		 */
+		/* Leave an imported route untouched in the MTA's tables until it gets an owner or closes. */
 		if (!route_has_owner(route) && entry.state == ROUTE_ACTIVE)
 			continue;
 		text_set(&entry.domain, text_bytes(route->domain));

@@ -18,9 +18,9 @@
 
 struct route_owner {
 	uint8_t member[KEY_SIZE];
-	/* Written to the MTA's tables. If it has no pins it is unknown, and the existing entry is kept. */
+	/* The next hop for the MTA's tables. No pins means unknown, and the existing entry is kept. */
 	struct next_hop next_hop;
-	uint32_t size_limit;         /* in bytes: larger messages are not queued (SPEC 8.9); 0: unknown */
+	uint32_t size_limit;         /* larger messages are not queued (SPEC 8.9); in bytes, 0 if unknown */
 	struct token_bucket changes; /* rate limit for `next_hop` and `size_limit` changes */
 	unsigned route_count;
 	uint64_t generation;  /* table generation when its next hop or a route last changed */

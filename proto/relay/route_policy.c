@@ -92,7 +92,7 @@ bool route_policy_is_over_quota(struct queue_quota quota, uint64_t messages, uin
 bool lease_renew(struct lease *lease, int64_t now_s, bool is_confirmed)
 {
 	int64_t expires_s = now_s + LEASE_S;
-	/* Times too far ahead were written before the clock was set back. */
+	/* An expiry more than LEASE_S away means that the clock was set back, so renew then too. */
 	bool is_due = lease->expires_s < now_s + RENEW_BELOW_S || lease->expires_s > expires_s;
 
 	if (is_confirmed || lease->confirmed_s > now_s)

@@ -122,7 +122,7 @@ const struct friend *route_friend_at(const struct settings *settings, const stru
 	return NULL;
 }
 
-/* Identifies an owner that no claim will reveal: this node or a former friend. Returns its key, or NULL. */
+/* Returns our key if `address` is loopback, or the key of the former friend at `address`, or NULL. */
 static const uint8_t *owner_at(const struct context *ctx, const struct address *address)
 {
 	const struct friend *friend = route_friend_at(ctx->settings, address);
@@ -207,7 +207,7 @@ struct stored_route {
 	bool is_on_hold;
 	struct lease lease;
 	int64_t hold_until_s;
-	struct bytes successor; /* a KEY16; empty: no hold has begun */
+	struct bytes successor; /* a KEY16, or empty if there is no hold */
 };
 
 static const struct field route_fields[] = {

@@ -10,25 +10,25 @@
 #include "proto/relay/claims.h"
 #include "proto/relay/route_owner.h"
 
-/* Delay before queued mail is handed to a domain's new owner (SPEC 8.6). Zeroed: no hold. */
+/* Delay before queued mail is handed to a domain's new owner (SPEC 8.6). All zeroes if there is no hold. */
 struct hold {
 	uint8_t successor[KEY16_SIZE];
-	int64_t until_s;  /* wall clock, so that the hold survives a restart */
-	int64_t until_ms; /* monotonic, so immune to clock changes; 0: not computed since startup */
+	int64_t until_s;  /* end of the hold as Unix time, which survives a restart */
+	int64_t until_ms; /* the same on the monotonic clock; 0 until recomputed after a restart */
 };
 
 struct route {
 	char *domain;
-	uint8_t member[KEY_SIZE]; /* the owner; zeros: unknown (imported from the MTA's tables) */
+	uint8_t member[KEY_SIZE]; /* the owner; all zeroes if unknown (imported route) */
 	unsigned owner_index;     /* cached index of the owner in `routes.owners`; may be stale */
 	enum route_state state;
 	struct lease lease;
 	struct next_hop *imported_next_hop; /* owned; fallback read from the MTA's tables, or NULL */
 	uint64_t generation;                /* table generation when the owner or state last changed */
 
-	int64_t closed_ms; /* monotonic: when it began to defer new mail; 0: it is open */
+	int64_t closed_ms; /* when it began to defer new mail (monotonic); 0 while open */
 	struct hold hold;
-	bool is_confirmed; /* at the last check, a friend that we serve had a valid claim to the domain */
+	bool is_confirmed; /* at the last check, we or a friend we serve had a valid claim to it */
 };
 
 /* Zero-initialize before use. */

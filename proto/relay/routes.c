@@ -119,7 +119,7 @@ static void end_hold(struct pass *pass, struct route *route)
 	route_persist(pass->ctx, route);
 }
 
-/* Makes `member` the owner of the route if it is not yet, opens the route, and renews its lease. */
+/* Assigns the route to `member`, opens it and renews its lease. */
 static void assign_route(struct pass *pass, struct route *route, const struct member *member)
 {
 	if (!route_is_owned_by(route, member->key)) {
@@ -135,7 +135,7 @@ static void assign_route(struct pass *pass, struct route *route, const struct me
 		owner->route_count++;
 		route->owner_index = (unsigned)(owner - pass->routes->owners);
 		memcpy(route->member, member->key, KEY_SIZE);
-		route->lease.expires_s = 0; /* so that it is renewed, and the new owner is persisted */
+		route->lease.expires_s = 0; /* force a renewal, which persists the new owner */
 		mark_changed(pass->routes, route);
 		route_log(pass->ctx, route, code, NULL);
 	}
@@ -250,9 +250,7 @@ static bool is_local_claim_valid(const struct pass *pass, const struct route *ro
 	/* An unknown key is probably a typo, and must not stop mail arriving through the old MX. */
 	if (verdict == MX_VERDICT_MEMBER && members_find16(pass->inputs->members, mx->owner) != NULL)
 		return false;
-	/*
-	 * Before adding a route, rule out an existing entry in the MTA's tables and a friend's valid claim.
-	 */
+	/* Before adding a route, rule out an existing MTA table entry and a friend's valid claim. */
 	if (route == NULL)
 		return pass->routes->has_imported &&
 		       (verdict != MX_VERDICT_UNKNOWN || !is_claimed_by_a_served_friend(pass, domain));
@@ -444,7 +442,7 @@ static void wind_down_route(struct pass *pass, struct route *route)
 		end_hold(pass, route);
 
 	if (!settings_has_relay_mta(settings)) {
-		set_state(pass, route, ROUTE_DELETED, "no-relay"); /* its queue is gone too */
+		set_state(pass, route, ROUTE_DELETED, "no-relay"); /* the relay's queue is gone too */
 	} else if (is_forwarded(pass, route)) {
 		set_state(pass, route, ROUTE_DELETED, "delivered-by-mx");
 	} else if (names_other && route_has_owner(route)) {

@@ -11,7 +11,7 @@
 #include "proto/outbound/outbound_policy.h"
 #include "proto/reports/feeds.h"
 
-/* All zeroes: this server has not been an exit since meshd started. */
+/* Zero-initialize before use. */
 struct exit_reporter {
 	struct feeds feeds;
 	bool was_enabled; /* keep reporting after the exit is disabled, so that members find out */

@@ -27,12 +27,12 @@ struct expiry {
 	uint32_t hours_left; /* until that warning ends */
 };
 
-/* All zeroes: nothing has expired. */
+/* Zero-initialize before use. */
 struct expired_mail {
 	struct expiry *list;
 	unsigned count;
 	uint64_t generation;  /* incremented when a counter changes */
-	int64_t next_hour_ms; /* monotonic; 0: not set yet */
+	int64_t next_hour_ms; /* when to count down `hours_left` next (monotonic), or 0 */
 	struct feeds feeds;
 };
 

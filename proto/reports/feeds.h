@@ -43,7 +43,7 @@ struct feed_source {
 	bool (*is_subscriber)(const struct members *members, const struct member *friend);
 	void (*send)(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
 	        const struct member *friend);
-	const void *data; /* for send() */
+	const void *data; /* passed to send() */
 };
 
 /*

@@ -151,7 +151,7 @@ static bool is_expiry_notice_due(const struct outage *outage, uint64_t now_s, un
 	return left_s <= lead_s && now_s >= outage->sent_s[NOTICE_EXPIRING] + EXPIRY_INTERVAL_S;
 }
 
-/* Returns true if a notice is due and sets its kind and its duration. */
+/* Returns true if a notice is due, and fills in its kind and duration. */
 static bool find_due_notice(const struct context *ctx, const struct outage *outage,
         const struct routes *routes, const struct route_inputs *inputs, struct outage_notice_request *notice)
 {
@@ -245,7 +245,7 @@ bool outage_notices_on_result(struct outage_notices *notices, struct context *ct
 {
 	struct outage *outage = find(notices, member);
 
-	if (outage == NULL || result->error != JOB_OK) /* the agent logs a failure */
+	if (outage == NULL || result->error != JOB_OK) /* the agent logs failures */
 		return false;
 	outage->sent_s[outage->job_kind] = wall_s(ctx);
 	persist(ctx, outage);

@@ -24,10 +24,7 @@
 
 enum {
 	OUTAGE_DELAY_S = 3600, /* how long a home is down before the first relay sends a notice */
-	/*
-	 * Delay between successive relays, and the minimum interval between one relay's "home is down"
-	 * notices.
-	 */
+	/* Delay between successive relays, and minimum interval between one relay's outage notices. */
 	OUTAGE_DAY_S = 24 * 3600,
 	EXPIRY_LEAD_S = 3 * OUTAGE_DAY_S, /* the first relay warns this long before a message bounces */
 	EXPIRY_INTERVAL_S = 7 * OUTAGE_DAY_S,
@@ -36,7 +33,7 @@ enum {
 /* Outage state for one friend. Times are Unix times; 0 means never. */
 struct outage {
 	uint8_t member[KEY_SIZE];
-	char address[MAIL_ADDRESS_MAX + 1]; /* "": it wants no notices */
+	char address[MAIL_ADDRESS_MAX + 1]; /* where to send notices; "" if none are wanted */
 	uint64_t down_since_s;              /* when its home went down; 0 if it is up */
 	uint64_t sent_s[NOTICE_KINDS];
 	enum notice_kind job_kind; /* kind of the notice in flight; not persisted */
@@ -47,7 +44,7 @@ struct outage {
 struct outage_notices {
 	struct outage *list; /* sorted by member */
 	unsigned count;
-	int64_t next_run_ms; /* monotonic */
+	int64_t next_run_ms; /* when to check for due notices next (monotonic) */
 
 	struct feeds feeds; /* sends our own alert address to our relays */
 };

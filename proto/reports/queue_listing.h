@@ -17,7 +17,7 @@
 
 enum {
 	LISTING_PAUSE_MIN_MS = 2000,
-	/* The pause is this multiple of the listing's duration, limiting one friend to 20% of the time. */
+	/* The pause is this many times the listing's duration, for a duty cycle of at most 20%. */
 	LISTING_PAUSE_FACTOR = 4,
 };
 

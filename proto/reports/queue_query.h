@@ -5,7 +5,7 @@
  *
  * Answers cannot be verified. We accept only one from each relay, and only from relays that we queried.
  *
- * Effects: JOB_LIST_MESSAGES, EFFECT_SEND.
+ * Task: JOB_LIST_MESSAGES. Effects: EFFECT_SEND.
  * No I/O, clock or global state. Aborts when out of memory.
  */
 #pragma once
@@ -31,7 +31,7 @@ struct queue_answer {
 };
 
 struct queue_query {
-	uint32_t id; /* 0: the slot is unused */
+	uint32_t id; /* 0 if the slot is unused */
 	char address[QUEUED_ADDRESS_SIZE];
 	struct queue_answer *answers;
 	unsigned count;

@@ -164,7 +164,7 @@ void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx,
 		                           .member = sender->key,
 		                           .domain = domain.text,
 		                           .cause = "too-many-recipients"});
-		delete_list(maps, ctx, domain.text); /* the old list would defer the mail of new users */
+		delete_list(maps, ctx, domain.text); /* a stale list would defer mail to new users */
 	}
 	buffer_fini(&valid);
 }

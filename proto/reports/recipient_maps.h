@@ -26,11 +26,11 @@ struct friend_recipients {
 	char *local_parts; /* each followed by a line feed, as in the RECIPIENTS message */
 	size_t length;
 	size_t table_bytes; /* estimated size in the MTA's tables */
-	int64_t expires_ms; /* monotonic; 0: restored from the state DB, and not set yet */
+	int64_t expires_ms; /* monotonic; 0 if just restored from the state DB */
 	bool is_persisted;
 };
 
-/* All zeroes: no lists. */
+/* Zero-initialize before use. */
 struct recipient_maps {
 	struct friend_recipients *list; /* sorted by domain */
 	unsigned count;

@@ -43,7 +43,7 @@ struct relay_report {
 	int64_t exit_expires_ms;
 };
 
-/* All zeroes: no reports. */
+/* Zero-initialize before use. */
 struct relay_status {
 	struct relay_report *reports; /* sorted by key */
 	unsigned report_count;
@@ -56,10 +56,7 @@ void relay_status_fini(struct relay_status *status);
 /* Returns what this friend reports, or NULL. Valid until the next non-const call. */
 const struct relay_report *relay_status_get(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
-/*
- * Returns what this friend reports as an exit. NULL: it is not an exit, or is not our relay. Valid
- * until the next non-const call.
- */
+/* Returns the friend's exit report, or NULL if there is none. Valid until the next non-const call. */
 const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
 /* Returns why the relay doesn't accept our `domain`; ACCEPT_OK if it has reported no reason. */
