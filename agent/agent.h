@@ -27,7 +27,7 @@ struct agent {
 
 	struct config config;             /* the last valid configuration */
 	bool has_config;                  /* false only during startup */
-	struct config_error config_error; /* from the last reload; CONFIG_OK: none */
+	struct config_error config_error; /* the last reload's error, or CONFIG_OK */
 	uint64_t config_stamp;            /* config_stamp() when the files were last read */
 	const char
 	        *unreadable_key_file; /* the name of a TLS key file that exists but failed to load, or NULL */
@@ -43,7 +43,7 @@ struct agent {
 /* Returns the current monotonic time and wall-clock time. */
 struct timestamp agent_now(void);
 
-/* Logs an event, which is borrowed, through the core's rate limit. */
+/* Logs an event, subject to the core's rate limit. `event` is borrowed. */
 void agent_log(struct agent *agent, const struct event *event);
 
 /*

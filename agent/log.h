@@ -16,7 +16,7 @@ enum { LOG_LINE_SIZE = 1024 }; /* holds the longest line, with its NUL */
 /* Formats an event as one line of printable ASCII without a line end. Returns its syslog(3) priority. */
 int log_format(const struct event_record *record, char line[LOG_LINE_SIZE]);
 
-/* Write the line of an event to standard error, without a rate limit. */
+/* These functions log an event to standard error, without rate limiting. */
 void log_write(const struct event_record *record);
 void log_event(const struct event *event);
 

@@ -111,7 +111,7 @@ static const struct outcome *query_meshd(
 	return outcome;
 }
 
-/* `permitted` tracks the most recently permitted request. */
+/* Answers one request. `permitted` holds the most recently permitted request and is updated on success. */
 static void serve_outbound(const struct paths *paths, struct request *request, struct request *permitted)
 {
 	const struct outcome *outcome;

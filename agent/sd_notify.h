@@ -19,5 +19,5 @@ struct sd_notify {
  */
 void sd_notify_open(struct sd_notify *notify);
 
-/* Sends assignments such as "READY=1\n". Never blocks; what cannot be sent is dropped. */
+/* Sends assignments such as "READY=1\n". Drops the message instead of blocking. */
 void sd_notify_send(const struct sd_notify *notify, const char *assignments);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Restores the core from the state DB of the previous run. A damaged LMDB file can
- * crash its reader (store/state_db.h), so a child process reads it and passes the
- * entries on. Whatever arrives before a crash is used.
+ * Restores the core from the previous run's state DB. A corrupt LMDB file can crash its reader
+ * (store/state_db.h), so a child process reads it and pipes the entries to us. If the child crashes, we use
+ * the entries received so far.
  */
 #pragma once
 
@@ -11,8 +11,8 @@
 #define STATE_DB_FILE "state.db" /* in the instance's var directory */
 
 /*
- * Creates agent->state_db, and passes each saved entry to it and to agent->core. The file is replaced only at
- * the next flush. Blocks; call it before the loop runs.
+ * Creates agent->state_db and loads each saved entry into both it and agent->core. The file is not replaced
+ * until the next flush. Blocks, so call it before the loop runs.
  */
 void state_restore(struct agent *agent);
 

@@ -78,7 +78,7 @@ static json_t *run_check_dnssec(struct agent *agent, const struct call *call)
 	return run_dnssec(agent, call);
 }
 
-/* Serves `members`, which has no argument, and `find`. */
+/* Implements both `members` (no argument) and `find`. */
 static json_t *run_members(struct agent *agent, const struct call *call)
 {
 	return success(json_members(agent->core, call->arguments[0]));

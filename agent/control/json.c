@@ -311,7 +311,7 @@ static void add_counters(json_t *object, const struct node_view *node)
 	set_integer(object, "queued_oldest_age_s", node->queued_oldest_age_s);
 }
 
-/* Adds "ingress" and, as plain counters, the size of its quarantine. */
+/* Adds the "ingress" object and the top-level "quarantine_*" fields. */
 static void add_ingress(json_t *object, const struct node_view *node)
 {
 	const struct ingress_status *status = &node->ingress->status;

@@ -38,7 +38,7 @@ void set_address(json_t *object, const char *name, const struct address *address
 /* Sets a count, clamped to Jansson's limit of INT64_MAX because peers can send any value. */
 void set_count(json_t *object, const char *name, uint64_t value);
 
-/* Set a number, a boolean, or bytes as base64 with padding (RFC 4648 4). */
+/* Setters for a number, a boolean, and bytes as padded base64 (RFC 4648 4). */
 void set_integer(json_t *object, const char *name, int64_t value);
 void set_flag(json_t *object, const char *name, bool value);
 void set_base64(json_t *object, const char *name, struct bytes value);

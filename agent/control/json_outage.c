@@ -11,7 +11,7 @@ enum { IN_TRANSIT_S = 150 }; /* allows for delivery plus the next queue listing 
 /* A message count and the relays that contribute to it. */
 struct tally {
 	uint64_t messages;
-	json_t *relays; /* references, sorted by name */
+	json_t *relays; /* member_reference() objects, sorted by name */
 };
 
 static bool has_relay(const struct tally *tally, const uint8_t relay[KEY_SIZE])

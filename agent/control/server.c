@@ -17,7 +17,7 @@
 enum {
 	CLIENTS_MAX = 32,
 	BACKLOG = 16,
-	REQUEST_SIZE_MAX = 8192,   /* with the newline */
+	REQUEST_SIZE_MAX = 8192,   /* including the newline */
 	CLIENT_TIMEOUT_MS = 60000, /* to send the request, and again to read the response */
 };
 
@@ -141,7 +141,7 @@ static bool read_user(struct client *client)
 	return true;
 }
 
-/* Disconnects the oldest client of the user who has the most, so that no user can lock out another. */
+/* Disconnects the oldest client of the user with the most clients, so no user can lock out another. */
 static void evict_client(const struct control *control)
 {
 	struct client *victim = NULL;

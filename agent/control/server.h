@@ -9,7 +9,7 @@
 
 #include <uv.h>
 
-struct agent; /* only passed on to commands.h */
+struct agent; /* opaque here; passed to control_execute() */
 struct control;
 
 /*

@@ -11,7 +11,7 @@
 struct session_pool {
 	uint16_t port;
 	unsigned waited_s;               /* how long the accept queue has been nonempty */
-	struct client_session *previous; /* owned: the sessions when that wait began */
+	struct client_session *previous; /* owned; snapshot from when clients began waiting */
 	unsigned previous_count;
 };
 

@@ -52,7 +52,7 @@ static int load_program(int map_fd)
 		READ(BPF_W, protocol),   RETURN_UNLESS(IPPROTO_TCP, SK_PASS),
 		READ(BPF_W, local_port), RETURN_UNLESS(SMTP_PORT, SK_PASS),
 
-		/* The address of the other family reads as zeroes. ::1 begins with zeroes too. */
+		/* local_ip6 is zero for IPv4 and starts with zeros for ::1. Both take the IPv4 path. */
 		SET(FAMILY, FAMILY_IPV6),
 		READ(BPF_W, local_ip6), SKIP_IF(BPF_JNE, 0, 8), /* skip the IPv4 checks */
 		SET(FAMILY, FAMILY_IPV4),
@@ -112,7 +112,7 @@ static void put_socket(int map_fd, uint32_t family, int socket_fd)
 	bpf(socket_fd >= 0 ? BPF_MAP_UPDATE_ELEM : BPF_MAP_DELETE_ELEM, &attributes);
 }
 
-/* Returns a descriptor of an empty map from the family to its socket, or -1. */
+/* Creates an empty BPF map from address family to socket. Returns its descriptor, or -1. */
 static int create_map(void)
 {
 	union bpf_attr attributes;

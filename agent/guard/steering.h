@@ -20,9 +20,9 @@
 #include "proto/membership/members.h"
 
 struct steering {
-	int link_fd;            /* -1: nothing is steered */
-	int map_fd;             /* holds the chosen sockets; -1: none yet */
-	ino_t inodes[FAMILIES]; /* of the chosen sockets; 0: none */
+	int link_fd;            /* the BPF link, or -1 while not steering */
+	int map_fd;             /* the BPF map of chosen sockets, or -1 */
+	ino_t inodes[FAMILIES]; /* inode of each chosen socket, or 0 */
 };
 
 #define NO_STEERING ((struct steering){.link_fd = -1, .map_fd = -1})

@@ -9,7 +9,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-enum { SOCKET_TYPE_MASK = 0xf }; /* without SOCK_NONBLOCK and SOCK_CLOEXEC */
+enum { SOCKET_TYPE_MASK = 0xf }; /* strips SOCK_NONBLOCK and SOCK_CLOEXEC */
 
 /*
  * Adds a rule that makes socket(2) fail for this family and type. Both arguments are compared under a mask:

@@ -22,7 +22,7 @@ enum {
 	CONNECTIONS_PER_RELAY_MAX = 256,
 	CONNECTIONS_IF_DENIED_MAX = 8, /* seven to drain the relay's queue, plus one for probes */
 	HANDSHAKES_PER_SOURCE_MAX = CONNECTIONS_PER_RELAY_MAX,
-	HANDSHAKES_MAX = 1024, /* beyond that the oldest one is dropped */
+	HANDSHAKES_MAX = 1024, /* the oldest is dropped when this is exceeded */
 	HANDSHAKE_TIMEOUT_MS = 20000,
 	COMMAND_TIMEOUT_MS = 120000,
 	TRANSACTION_TIMEOUT_MS = 3600000, /* within a transaction, where the relay waits for its client */
@@ -40,7 +40,7 @@ struct connection {
 	struct stream *stream;
 	struct address source;
 	bool is_admitted;
-	uint8_t pin[PIN_SIZE];       /* of the client certificate */
+	uint8_t pin[PIN_SIZE];       /* hash of the client's TLS key */
 	struct admitted_relay relay; /* valid if is_admitted */
 
 	struct relay_session session;
@@ -49,7 +49,7 @@ struct connection {
 	int64_t answered_ms;             /* monotonic time of our last reply */
 	struct bytes input, output;      /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
-	uint8_t replies[2 * REPLY_MAX]; /* collected, and then sent as `output` */
+	uint8_t replies[2 * REPLY_MAX]; /* batched replies, later sent as `output` */
 	size_t replies_length;
 };
 
@@ -191,8 +191,8 @@ static bool is_over_spool_limit(const struct connection *connection)
 }
 
 /*
- * Returns true and sets `connection->relay`, if the client's certificate belongs to an admitted relay.
- * Called after the handshake and again for each request, because the relay may have been blocked meanwhile.
+ * Returns true and sets `connection->relay` if the client's certificate belongs to an admitted relay. Called
+ * after the handshake and again for each request, because a relay can be blocked at any time.
  */
 static bool admit(struct connection *connection)
 {

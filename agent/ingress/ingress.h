@@ -43,13 +43,13 @@
 
 enum { SMARTHOST_ADDRESSES = 3 };
 
-/* See smarthost.h. */
+/* State of the port for outbound mail (outbound/smarthost.h). */
 struct smarthost {
 	struct smarthost_password password;
 	SSL_CTX *tls;       /* for both clients and exits; NULL until the port first opens */
 	uint64_t tls_stamp; /* file_stamp() of tls.pem when loaded */
 	struct smarthost_listener *listeners[SMARTHOST_ADDRESSES]; /* NULL: not listening */
-	struct smarthost_client *clients;                          /* linked, newest first */
+	struct smarthost_client *clients;                          /* linked list, newest first */
 };
 
 struct ingress {
@@ -57,20 +57,20 @@ struct ingress {
 	struct paths paths;
 	struct settings *settings;
 	uint16_t port;                /* the ingress_port setting */
-	struct roster_request roster; /* from meshd */
+	struct roster_request roster; /* admitted relays, as listed by meshd */
 
 	SSL_CTX *relay_tls, *server_tls;
-	uint8_t own_pin[PIN_SIZE]; /* of tls.pem */
+	uint8_t own_pin[PIN_SIZE]; /* hash of the public key in tls.pem */
 	char loop_header[64];      /* loop detection header added to each message, including LF */
 	uint8_t canary_secret[CANARY_SECRET_SIZE]; /* derived from tls.pem */
-	struct connection *connections;            /* linked, newest first */
+	struct connection *connections;            /* linked list, newest first */
 	uv_timer_t idle_timer;                     /* releases excess idle upstream connections */
 	int64_t top_relay_seen_ms;                 /* monotonic: when `status.occupant` was last seen */
 
 	struct upstream_addr upstream_addrs[UPSTREAM_FAMILIES]; /* used only for a local mail server */
 	/* Inodes of listening sockets known not to be port proxies (proxy_check.h). */
 	uint32_t direct_listeners[UPSTREAM_FAMILIES];
-	struct domain_name helo_name;       /* falls back to an address literal or "" */
+	struct domain_name helo_name;       /* HELO name for probes; may be an address literal or "" */
 	struct identity_history identities; /* how our probes identify themselves */
 
 	struct smarthost smarthost;
@@ -88,7 +88,7 @@ struct ingress {
 	struct probe_schedule schedule;
 	int64_t round_started_ms; /* wall clock: when server_monitor.c began its latest probes */
 	bool is_block_suspected;  /* the server greeted a local client, but not an external one */
-	bool is_blocked;          /* a second address search confirmed the suspicion */
+	bool is_blocked;          /* is_block_suspected, confirmed by a second address search */
 	bool wants_domain_scan;   /* include a domain scan in the next probe round */
 	int64_t scanned_ms;       /* monotonic: start of the last round with a domain scan */
 	int64_t scan_backoff_ms;  /* delay between scans while a domain is rejected; else 0 */

@@ -41,7 +41,7 @@ static int accept_any_issuer(X509_STORE_CTX *store, void *unused)
 	return 1;
 }
 
-/* Sends no new TLS ticket to a relay that resumes a session: its old ticket can be used again. */
+/* Skips issuing a TLS ticket when a relay resumes a session, since the old ticket is reusable. */
 static void on_tls_progress(const SSL *tls, int where, int result)
 {
 	(void)result;

@@ -359,7 +359,7 @@ static bool prepare(struct service *service)
 	}
 	if (ingress_status_read(&ingress->paths, &last)) {
 		ingress->status = ingress_status_persistent(&last);
-		ingress->status.canaries = last.canaries; /* meshd may still be waiting for one */
+		ingress->status.canaries = last.canaries; /* meshd may not have read these yet */
 		ingress->status.canary_count = last.canary_count;
 		free(last.domains);
 	}

@@ -25,12 +25,12 @@
 enum {
 	MESHCTL = STDIN_FILENO,
 	GRACE_S = 10,     /* extra time for meshctl to stop us first */
-	BIND_TRIES = 100, /* the ingress polls the lock once a second */
+	BIND_TRIES = 100, /* the ingress may take a second to release the port */
 	BIND_PAUSE_US = 100 * 1000,
-	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay drains its queue over seven; live sessions end at RCPT */
+	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay's queue uses seven; live sessions end at RCPT */
 	HANDSHAKES_MAX = 256,
 	IDLE_TIMEOUT_MS = 120 * 1000,
-	INPUT_SIZE = 16 * 1024, /* a TLS record */
+	INPUT_SIZE = 16 * 1024, /* maximum TLS record size */
 	STEPS_PER_TURN = 64,    /* before yielding to other connections */
 };
 
@@ -118,7 +118,7 @@ static int step_handshake(struct link *link)
 	return 0;
 }
 
-/* Called on the first data received, since a relay that rejects our key just disconnects. */
+/* Reports the relay as connected. Called on its first data, since a relay that rejects our key sends none. */
 static void report_connected(struct link *link)
 {
 	struct rescue_report heard = {.kind = RESCUE_CONNECTED};
@@ -151,8 +151,8 @@ static int step_read(struct link *link)
 }
 
 /*
- * Sends the reply before passing the copy to meshctl, which may block. If the home came back before the reply
- * was sent, the relay would wait ten minutes for it.
+ * Sends the SMTP reply before passing the copied message to meshctl, which may block. If the real home came
+ * back online before the reply went out, the relay would wait ten minutes for it.
  */
 static int step_session(struct link *link)
 {
@@ -372,6 +372,6 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 	if (!open_listeners(&rescue, port) || !drop_privileges(uid, gid))
 		return report_failure(RESCUE_FAILED);
 	if (rescue.is_at_home)
-		ingress_relays_read(paths, &rescue.roster); /* meshd writes it, so root must not read it */
+		ingress_relays_read(paths, &rescue.roster); /* written by meshd; unsafe to parse as root */
 	return serve(&rescue);
 }

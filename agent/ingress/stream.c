@@ -19,10 +19,10 @@ struct stream {
 	uv_timer_t timer;
 	unsigned open_handles;
 	int fd;
-	int polled_events; /* the events for which `poll` is started; 0: it is stopped */
+	int polled_events; /* events being polled, or 0 if `poll` is stopped */
 	bool is_waiting;   /* an operation has asked to wait since the last callback */
 	SSL *tls;
-	unsigned tls_reads; /* in this loop iteration; see tls_attach() */
+	unsigned tls_reads; /* reads in this loop iteration; see tls_attach() */
 	stream_fn *callback;
 	void *owner;
 };

@@ -39,15 +39,15 @@ void stream_set_peer_timeout(struct stream *stream, unsigned timeout_ms);
 /* Runs the callback when the socket is writable. Used to await a connect or to yield to other streams. */
 void stream_wait_writable(struct stream *stream);
 
-/* While it is corked, only full segments are sent (TCP_CORK in tcp(7)). Uncorking sends the rest. */
+/* Sets TCP_CORK (tcp(7)): a corked stream sends only full segments, and uncorking flushes the rest. */
 void stream_set_cork(struct stream *stream, bool is_corked);
 
 /* Returns the errno of a completed connect, or 0 on success. */
 int stream_connect_error(const struct stream *stream);
 
 /*
- * Takes ownership of `tls`, and passes all further bytes through it. The caller sets its role, client or
- * server, before stream_handshake().
+ * Takes ownership of `tls` and uses it for all further I/O. The caller must put `tls` in client or server
+ * mode before stream_handshake().
  */
 void stream_start_tls(struct stream *stream, SSL *tls);
 

@@ -39,7 +39,7 @@ struct transaction {
 
 	struct client client;
 	struct upstream *upstream;
-	struct exchange_result result;   /* of the last exchange */
+	struct exchange_result result;   /* result of the last mail server exchange */
 	struct domain_name known_domain; /* last domain whose postmaster the server accepted */
 	struct mailbox *accepted;        /* recipients accepted by the server */
 	unsigned accepted_count;
@@ -269,7 +269,7 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct domain_name domain = recipient_domain(transaction);
 	bool is_domain_rejected =
 	        result->is_relay_denied || ingress_status_rejects(&ingress->status, domain.text);
-	/* A busy server can look blocked. If it accepted the connection, do not report the home as down. */
+	/* A timeout after connecting may only mean a busy server, so it must not mark the home as down. */
 	bool is_unanswered = result->code == 0 && !result->timed_out;
 
 	transaction->result = *result;

@@ -22,7 +22,7 @@
 #include "proto/util/reason.h"
 
 enum {
-	/* With the 35 s of mx_host_probe() these stay within WORKER_TIMEOUT_MS. */
+	/* These timeouts plus 35 s for mx_host_probe() must stay within WORKER_TIMEOUT_MS. */
 	ZONE_TIMEOUT_MS = 12000,
 	SERVER_TIMEOUT_MS = 9000,
 	UDP_ATTEMPTS = 2,
@@ -33,7 +33,7 @@ enum {
 struct audit {
 	struct dns_client client;
 	const char *domain;
-	const char *own_label; /* our KEY16 */
+	const char *own_label; /* first label of our MX name (KEY16) */
 	const char *helo_name;
 	struct dns_zone zone;
 	ldns_pkt *ds_response; /* from the parent zone, or NULL */
@@ -101,7 +101,7 @@ static void find_ds(struct audit *audit)
 
 	audit->found->security = DELEGATION_UNSIGNED;
 	if (dot == NULL)
-		return; /* the domain is not delegated, and has no MX */
+		return; /* the closest zone is a TLD, so the domain is not delegated */
 	if (dns_find_zone(&audit->client, dot + 1, &parent))
 		audit->ds_response = query_any(&audit->client, &parent, audit->zone.name, LDNS_RR_TYPE_DS);
 	if (audit->ds_response == NULL) {
@@ -232,7 +232,7 @@ static void add_host(struct audit *audit, const struct mx_record *record)
 
 	for (unsigned i = 0; i < settings->pool_count; i++) {
 		if (dns_name_is_within(record->host, settings->pools[i].text))
-			return; /* hosts in a pool are relays, which canary messages test */
+			return; /* pool hosts are relays, which are tested with canaries instead */
 	}
 	for (unsigned i = 0; i < found->host_count; i++) {
 		host = &found->hosts[i];
@@ -268,7 +268,7 @@ static bool add_addresses(
 	return true;
 }
 
-/* Resolves a static MX in full. dns_find_host() keeps fewer addresses and treats a timeout as empty. */
+/* Resolves our static MX host. dns_find_host() won't do: it keeps fewer addresses and hides timeouts. */
 static void resolve_static_host(struct dns_client client, struct audited_host *host)
 {
 	struct dns_zone zone;

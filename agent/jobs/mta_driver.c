@@ -16,7 +16,7 @@ static const char *share_directory(void)
 	return share != NULL ? share : MESHD_SHARE;
 }
 
-/* Returns the driver name for a job. Remote servers use MTA_OTHER, which reads only the operator's file. */
+/* Returns the driver for a job. A remote server gets MTA_OTHER, which only reads the `recipients` file. */
 static const char *driver_name(const struct config *config, enum job type)
 {
 	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE)

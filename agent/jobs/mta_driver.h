@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs an MTA driver: a script in agent/drivers/ that turns our requests into calls of an MTA's own tools
- * (doc/dev/new-mail-server.md). The relay has one driver; the home's is chosen by the setting `mta`.
- * Blocking.
+ * Runs an MTA driver: a script in agent/drivers/ that carries out our requests with the MTA's own tools
+ * (doc/dev/new-mail-server.md). The relay's driver is fixed; the `mta` setting selects the home's. Blocking.
  */
 #pragma once
 

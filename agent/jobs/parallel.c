@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-enum { THREADS_MAX = 32 }; /* one for each domain of the largest JOB_MX_LOOKUP */
+enum { THREADS_MAX = 32 }; /* one per domain in the largest JOB_MX_LOOKUP */
 
 /* Shared between threads, which claim items by incrementing `next`. */
 struct batch {

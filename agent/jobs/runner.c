@@ -25,7 +25,7 @@ struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
 	const struct config *config;
-	struct running_job *running; /* a list */
+	struct running_job *running; /* linked list */
 };
 
 struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config)

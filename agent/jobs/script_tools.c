@@ -127,7 +127,7 @@ static int tlsa_check(const struct worker *worker, struct call *call)
 		if (server->address_count == 0) /* unreachable, so the pin cannot be confirmed */
 			return fail(reason_as_text(reason_about(server->name, client.error)).text);
 		for (unsigned k = 0; k < server->address_count; k++) {
-			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* every relay has IPv4 */
+			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* we may have no IPv6 route */
 				check_pin_at(&client, &server->addresses[k], call);
 		}
 	}
@@ -223,7 +223,7 @@ int script_tool_run(const struct script_tool *tool, const struct worker *worker,
 	json_t *value = json_loadb((const char *)input.data, input.length, JSON_REJECT_DUPLICATES, NULL);
 	struct call request = {.port = 0};
 	bool is_valid = record_from_json(&tool->request, value, &request, NULL);
-	struct call call = request; /* borrows the request's members, and owns the result's */
+	struct call call = request; /* shallow copy; owns only the result fields */
 	int status = is_valid ? tool->run(worker, &call) : fail("malformed request");
 
 	if (status == EXIT_SUCCESS) {

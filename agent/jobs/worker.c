@@ -17,7 +17,7 @@
 #include "store/job_codec.h"
 #include "store/record_json.h"
 
-/* The function of each job type. Types without an entry are run by the MTA driver script. */
+/* Maps each job type to its function. Types without an entry are run by the MTA driver script. */
 #define JOB_ENTRY(NAME, name) [JOB_##NAME] = job_##name,
 static job_fn *const jobs[JOBS] = {JOB_LIST(JOB_ENTRY, NO_JOB_FUNCTION)};
 

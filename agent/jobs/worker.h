@@ -4,7 +4,7 @@
  * only one result.
  *
  * It reads a JSON request on standard input and writes a JSON result to standard output (store/job_codec.h).
- * On failure, it prints one line to standard error and exits with status 1.
+ * On failure, it prints a JSON failure code, or one line on standard error, and exits with status 1.
  */
 #pragma once
 

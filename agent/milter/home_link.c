@@ -89,7 +89,7 @@ enum link_result home_link_send(struct home_link *link, struct bytes data)
 	return result;
 }
 
-/* Reads until `input` has a whole line and sets `*length` to its length with the LF. */
+/* Reads until `input` holds a complete line. Sets `*length` to the line's length, including the LF. */
 static enum link_result read_line(struct home_link *link, size_t *length)
 {
 	enum link_result result = LINK_OK;

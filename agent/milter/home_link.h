@@ -11,7 +11,7 @@
 enum { LINK_BUFFER_SIZE = 16384 }; /* one TLS record */
 
 struct home_link {
-	struct tls_client *client; /* set by the caller, who loads its key before each connect */
+	struct tls_client *client; /* set by the caller; load the key before each connect */
 	SSL *tls;                  /* NULL: the link is closed */
 	unsigned tls_reads;        /* for tls_attach() */
 	struct endpoint ingress;

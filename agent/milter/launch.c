@@ -13,13 +13,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Listens in Postfix's directory `private`, which only the user postfix can enter. */
+/* Listens in Postfix's `private` directory, which only the postfix user can access. */
 static int open_listener(const struct paths *paths)
 {
 	const struct path path = path_join(paths->relay_queue, "private/milter");
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	mode_t mask = umask(0111); /* chmod() would follow a link planted by that user */
+	mode_t mask = umask(0111); /* chmod() could follow a symlink planted by the postfix user */
 
 	memcpy(address.sun_path, path.text, strnlen(path.text, sizeof address.sun_path - 1));
 	unlink(path.text);
@@ -49,7 +49,7 @@ int launch_with_master(const struct paths *paths, char *const *master)
 	        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0)
 		err(EXIT_FAILURE, "cannot drop privileges");
 
-	/* This must follow setuid(), which clears it. */
+	/* Must come after setuid(), which clears the parent-death signal. */
 	if (prctl(PR_SET_PDEATHSIG, (long)SIGTERM) != 0 || getppid() != parent)
 		exit(EXIT_FAILURE);
 	return listener;

@@ -62,7 +62,7 @@ static bool connect_home(void *context, const struct next_hop *next_hop)
 
 	if (!tls_client_load_key(link->client)) {
 		fputs("meshd-milter: cannot read the TLS key\n", stderr);
-		exit(EXIT_FAILURE); /* Postfix replies 451. The home is not down, so do not queue */
+		exit(EXIT_FAILURE); /* Postfix replies 451; returning false would queue the mail */
 	}
 	return home_link_connect(link, next_hop);
 }

@@ -19,11 +19,11 @@ enum { TLS_CLIENT_SESSIONS_MAX = 8 };
 /* A zeroed struct is valid and has no key loaded. */
 struct tls_client {
 	SSL_CTX *context;
-	struct stat key_file; /* when `context` was created */
+	struct stat key_file; /* stat() of the key file when it was loaded */
 	struct saved_session {
 		struct endpoint ingress;
 		SSL_SESSION *session;
-	} saved[TLS_CLIENT_SESSIONS_MAX]; /* the oldest first */
+	} saved[TLS_CLIENT_SESSIONS_MAX]; /* oldest first */
 	unsigned saved_count;
 };
 

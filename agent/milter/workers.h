@@ -19,10 +19,10 @@ struct worker_plan {
 	void (*prepare)(void *context);
 	/* Runs in a worker. Serves the connection `fd` and closes it. */
 	void (*serve)(void *context, int fd);
-	unsigned workers_max; /* concurrent; excess connections are closed */
+	unsigned workers_max; /* connections beyond this many busy workers are closed */
 	unsigned uses_max;    /* a worker exits after this many connections */
 	int64_t idle_ms;      /* a worker exits after being idle this long */
 };
 
-/* Serves the connections of `listener`, a listening socket. SIGPIPE must be ignored. */
+/* Accepts and serves connections on `listener` forever. The caller must ignore SIGPIPE. */
 _Noreturn void workers_run(int listener, const struct worker_plan *plan);

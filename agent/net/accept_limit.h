@@ -10,11 +10,11 @@
 
 enum {
 	ACCEPT_BURST = 8, /* per address; a peer in backoff dials 5 times in 4 s */
-	/* After the burst, one per interval: 18 in all within the 10 s that a handshake may take. */
+	/* After the burst, one connection per interval: at most 18 within the 10 s handshake timeout. */
 	ACCEPT_INTERVAL_MS = 1000,
 	ACCEPT_SOURCES_MAX = 128, /* addresses tracked; the longest idle is evicted */
 
-	/* From all addresses: 1,000 a second, which cost about 1 % of a CPU core. */
+	/* Global limit: 1,000 connections per second, which costs about 1% of a CPU core. */
 	ACCEPT_ANY_BURST = 20,
 	ACCEPT_ANY_INTERVAL_MS = 1,
 };

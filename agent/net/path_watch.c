@@ -31,7 +31,7 @@ struct path_watch {
 	uv_timer_t timer; /* runs while there are targets */
 	path_restored_fn *on_restored;
 	void *context;
-	struct target *targets; /* one for each address, in no order */
+	struct target *targets; /* one per address, unordered */
 	unsigned target_count;
 	unsigned turn; /* index of the target that was tried last */
 	struct attempt *attempts[ATTEMPTS_PER_ROUND];

@@ -16,7 +16,7 @@
 
 enum { DUMP_PART_SIZE = 32768 }; /* largest netlink dump message */
 
-/* As in netinet/tcp.h, which lacks the byte counts of struct tcp_info, and conflicts with linux/tcp.h. */
+/* Copied from netinet/tcp.h, which conflicts with linux/tcp.h (needed for tcp_info's byte counts). */
 enum {
 	TCP_ESTABLISHED = 1,
 	TCP_SYN_RECV = 3,
@@ -329,7 +329,7 @@ bool socket_table_reset(const struct endpoint *client, const struct endpoint *se
 	                .id = found.id},
 	};
 
-	/* Once the connection is gone, a lookup finds the listener. The cookie in `id` closes that race. */
+	/* Never reset the listener, found once the connection is gone. The cookie in `id` prevents a race. */
 	if (found.idiag_state != TCP_ESTABLISHED && found.idiag_state != TCP_CLOSE_WAIT) {
 		errno = ENOENT;
 		return false;

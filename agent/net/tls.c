@@ -60,7 +60,7 @@ static long limit_reads(BIO *bio, int operation, const char *data, size_t size, 
         long long_argument, int result,
         size_t *processed) /* NOLINT(readability-non-const-parameter): OpenSSL's signature */
 {
-	enum { READS_MAX = 64 }; /* a record takes two: its header and its body */
+	enum { READS_MAX = 64 }; /* each TLS record takes two reads: header and body */
 	unsigned *read_count = (void *)BIO_get_callback_arg(bio);
 
 	(void)data, (void)size, (void)int_argument, (void)long_argument, (void)processed;

@@ -41,11 +41,11 @@ struct transport {
 	struct transport_callbacks callbacks;
 	size_t send_queue_bytes, queued_bytes;
 	struct connection *connections[TRANSPORT_CONNECTIONS_MAX]; /* NULL: a free slot */
-	struct connection *listener;                               /* NULL: none */
+	struct connection *listener;                               /* NULL while not listening */
 	struct endpoint listen_endpoint;
 	struct accept_limit accept_limit;
 	uint32_t last_incoming_id;
-	unsigned references; /* the owner's, and one for each connection that libuv has not released */
+	unsigned references; /* one for the owner, plus one per connection not yet freed */
 	char read_buffer[READ_BUFFER_SIZE];
 };
 
@@ -131,8 +131,8 @@ static void connection_destroy(struct connection *connection)
 }
 
 /*
- * Destroys the connection, and calls on_closed unless transport_close() came first. Call it only from a libuv
- * callback, never within a transport_*() call.
+ * Destroys the connection and calls on_closed, unless transport_close() was already called. Use only from a
+ * libuv callback, never within a transport_*() call.
  */
 static void connection_fail(struct connection *connection, enum disconnect cause)
 {
@@ -201,7 +201,7 @@ static void on_read_pause_over(uv_timer_t *timer)
 	uv_read_start((uv_stream_t *)&connection->tcp, provide_buffer, on_read);
 }
 
-/* Charges CPU time to the connection, and pauses it when it is over its budget. */
+/* Charges CPU time to the connection and pauses reading if it is over budget. */
 static void charge_cpu(struct connection *connection, clock_t ticks)
 {
 	int64_t now_ms = (int64_t)uv_now(connection->transport->loop);
@@ -213,7 +213,7 @@ static void charge_cpu(struct connection *connection, clock_t ticks)
 	if (pause_ms <= 0 || is_destroyed(connection))
 		return;
 	uv_read_stop((uv_stream_t *)&connection->tcp);
-	/* A running timer is about to end the connection, and must not be replaced. */
+	/* If the timer is already running, it is about to close the connection. Don't override that. */
 	if (!uv_is_active((uv_handle_t *)&connection->timer))
 		uv_timer_start(&connection->timer, on_read_pause_over, (uint64_t)pause_ms, 0);
 }
@@ -255,7 +255,7 @@ static void connection_establish(struct connection *connection, const struct end
 
 /* --- Sending and closing --- */
 
-/* Returns true if the connection's unsent bytes exceed both an equal share and the space that is free. */
+/* Returns true if the connection's unsent data exceeds both its fair share and the remaining budget. */
 static bool is_stalled(const struct connection *connection)
 {
 	const struct transport *transport = connection->transport;
@@ -380,7 +380,7 @@ void transport_dial(
 
 /* --- Listening --- */
 
-/* Accepts the pending connection. If all slots are in use, or its source is over its rate, closes it. */
+/* Accepts the pending connection, but closes it if no slot is free or its source is over the rate limit. */
 static void accept_pending(struct connection *listener)
 {
 	struct transport *transport = listener->transport;

@@ -13,13 +13,12 @@
 #include "proto/wire/card.h"
 
 /*
- * This bit is set in the ids of accepted connections. The core chooses the ids of outgoing connections, and
- * leaves the bit clear.
+ * Set in the IDs of accepted connections. The core assigns IDs to outgoing connections with this bit clear.
  */
 #define TRANSPORT_INCOMING 0x80000000u
 
 enum {
-	TRANSPORT_CONNECTIONS_MAX = 512,  /* in any state; further ones are closed unread */
+	TRANSPORT_CONNECTIONS_MAX = 512,  /* in any state; excess connections are closed immediately */
 	TRANSPORT_DIAL_TIMEOUT_MS = 3500, /* allows two SYN retransmissions */
 };
 
@@ -59,8 +58,8 @@ void transport_dial(
 /* Stops listening and ends all connections, with on_closed. Call it when our VPN address is gone. */
 void transport_drop_all(struct transport *transport);
 
-/* Queues `data` for sending, and later frees it with free(). Data for an id that is not open is dropped. */
+/* Queues `data` for sending and takes ownership of it. Drops the data if the connection is not open. */
 void transport_send(struct transport *transport, uint32_t id, uint8_t *data, size_t length);
 
-/* Closes a connection once its queued data is sent, and within a second in any case. */
+/* Closes a connection once its queued data is sent, waiting at most one second. */
 void transport_close(struct transport *transport, uint32_t id);

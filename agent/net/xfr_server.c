@@ -12,7 +12,7 @@
 #include "proto/util/assert.h"
 
 enum {
-	/* Any local user can connect. The bound keeps most of our 1024 descriptors for peers and jobs. */
+	/* Any local user can connect, so reserve most of our 1024 descriptors for peers and jobs. */
 	CONNECTIONS_MAX = 64,
 	CONNECTION_TIMEOUT_MS = 30000, /* for a query and its response */
 	QUERY_SIZE_MAX = 1232,
@@ -38,7 +38,7 @@ struct served_zone {
 	bool is_polling;   /* a routine JOB_SOA_SERIAL is in flight */
 
 	struct buffer records; /* latest unsigned records, in wire format */
-	uint64_t effect_id;    /* of the EFFECT_ZONE that set `records`; 0 after on_done */
+	uint64_t effect_id;    /* the EFFECT_ZONE that set `records`; 0 after on_done */
 	uint64_t version;      /* counts the signing jobs; only the result of the latest is used */
 	bool is_signing;
 };
@@ -267,7 +267,7 @@ static void on_connection(uv_stream_t *listener, int status)
 
 /* --- Keeping the secondary current --- */
 
-/* Sends NOTIFY to loopback and to our public address, since the secondary may listen at either. */
+/* Sends NOTIFY to loopback and to our public address, since the secondary may listen on either. */
 static void notify_secondary(const struct served_zone *zone)
 {
 	struct address outer = sockaddr_behind_nat(&zone->server->settings->public4);
@@ -343,8 +343,8 @@ static void start_signing(struct served_zone *zone)
 }
 
 /*
- * Compares the serial that the secondary serves with ours: signs again if it is higher, repeats NOTIFY if it
- * is lower. A completed transfer would prove nothing, because a secondary with a higher serial discards it.
+ * Compares the secondary's serial with ours. Re-signs the zone if the secondary is ahead, and repeats NOTIFY
+ * if it is behind. We poll because a secondary that is ahead completes a transfer but then discards it.
  */
 static void on_polled_serial(void *context, const struct job_result *result)
 {

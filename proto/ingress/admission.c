@@ -29,7 +29,8 @@ const struct admitted_relay *admission_find(const struct admitted_relay *relays,
 const struct admitted_relay *admission_find_local(
         const uint8_t own_pin[PIN_SIZE], const uint8_t pin[PIN_SIZE], const struct address *source)
 {
-	static const struct admitted_relay local_relay = {.key = {0}}; /* local_relay_key */
+	/* the all-zero key is local_relay_key */
+	static const struct admitted_relay local_relay = {.key = {0}};
 
 	return memcmp(pin, own_pin, PIN_SIZE) == 0 && address_is_loopback(source) ? &local_relay : NULL;
 }

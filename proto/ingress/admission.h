@@ -38,7 +38,7 @@ bool admission_is_denied(const struct settings *settings, const struct admitted_
 bool admission_domain_has_moved(
         const struct roster_request *roster, const uint8_t key[KEY_SIZE], const char *domain);
 
-/* The networks of this machine's interfaces. Each prefix keeps its host bits: the interface's address. */
+/* This machine's interface addresses with their prefix lengths. The host bits are not cleared. */
 struct local_networks {
 	const struct prefix *prefixes;
 	unsigned count;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Checks both directions, since the clock may have been set back. */
+/* Tests whether the last backlog message is within `limit_s` of now, even if the clock was set back. */
 static bool is_within(const struct ingress_status *status, int64_t now_s, int64_t limit_s)
 {
 	return status->kept_last_s >= now_s - limit_s && status->kept_last_s <= now_s + limit_s;

@@ -20,7 +20,7 @@ enum {
 struct quarantine_item {
 	char id[QUARANTINE_ID_SIZE]; /* begins with the time, so ids sort by age */
 	struct address network;      /* the client's /24 or /48 */
-	int64_t time_s;              /* since 1970 */
+	int64_t time_s;              /* Unix time of arrival */
 	uint64_t bytes;              /* content size, rounded up to whole blocks; 0: evicted */
 	unsigned recipients;
 };

@@ -14,14 +14,14 @@
 
 /* Zero-initialize before use. */
 struct ingress_monitor {
-	bool is_known;        /* a read has finished since meshd started */
+	bool is_known;        /* we have tried to read the report since startup */
 	bool is_running;      /* up and listening; if false, only the counters in `status` are valid */
 	struct reason reason; /* why it is not running; empty if stopped or never started */
 	struct ingress_status status; /* the latest report that could be read; its lists are owned */
 	bool is_disk_full;            /* the ingress has no space to spool a message */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
 
-	/* We are waiting for the result of a server probe started after this time; zeroed: not waiting. */
+	/* Set while we wait for a mail server probe that starts after this time; otherwise zeroed. */
 	struct timestamp probe_wanted;
 };
 
@@ -41,7 +41,7 @@ bool ingress_monitor_awaits_probe(const struct ingress_monitor *monitor);
 bool ingress_monitor_on_result(
         struct ingress_monitor *monitor, const struct context *ctx, const struct job_result *result);
 
-/* Returns true if the ingress greets relays with 220, so that a canary can arrive. */
+/* Returns true if the ingress is running and can reach the mail server, so that a canary can arrive. */
 bool ingress_monitor_accepts_mail(const struct ingress_monitor *monitor);
 
 /* Returns true if the mail server was last seen deferring or rejecting postmaster at a local domain. */

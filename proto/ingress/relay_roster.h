@@ -38,7 +38,6 @@ struct relay_roster {
 	uint64_t inputs_generation; /* generation of the cards and settings that `list` was built from */
 };
 
-/* Frees the list. */
 void relay_roster_fini(struct relay_roster *roster);
 
 /* Adds an entry that was read from the file at startup. Call it before the first relay_roster_run(). */

@@ -257,7 +257,7 @@ struct rescue_server_step rescue_server_step(
 		if (base->smtp.envelope.domain[0] != '\0' &&
 		        !settings_claims(session->server->settings, base->smtp.envelope.domain)) {
 			step.skipped = base->smtp.envelope.recipient;
-			base->smtp.envelope.domain[0] = '\0'; /* so that it is reported once */
+			base->smtp.envelope.domain[0] = '\0'; /* report this recipient only once */
 			base->errors = 0;                     /* as in decide_on_recipient() */
 			base->smtp.output = DEFERRAL "\r\n";  /* so that status won't blame the mail server */
 		}

@@ -20,7 +20,7 @@ enum {
 	COPY_SIZE_MAX = 100 * 1024 * 1024, /* bytes; no relay accepts a larger message */
 	RESCUE_SERVER_SPOOL_MAX =
 	        256 * 1024 * 1024, /* bytes in memory for one relay; further messages wait */
-	/* How long NOOP gets 250. A relay counts one recovery per 20 s, then probes again (SPEC 8.11). */
+	/* How long we report the home as up. A relay counts at most one recovery per 20 s (SPEC 8.11). */
 	RESCUE_UP_WINDOW_MS = 25 * 1000,
 };
 
@@ -37,7 +37,7 @@ struct rescue_copy {
 	unsigned recipient_count;                         /* at least 1 */
 	struct rescue_digest digests[1 + RECIPIENTS_MAX]; /* the message's, then the recipients' */
 	unsigned digest_count;                            /* at least 1 */
-	struct bytes content;                             /* as data_decode() writes it */
+	struct bytes content;                             /* in spool format (data_codec.h) */
 };
 
 /* State shared by all sessions. Set the first two fields and zero the rest. */
@@ -54,8 +54,8 @@ struct rescue_server_session;
 
 /* The result of one step. Its pointers are valid until the session's next step. */
 struct rescue_server_step {
-	const char *reply;              /* to be sent; NULL: none */
-	const struct rescue_copy *copy; /* to be stored; NULL: none */
+	const char *reply;              /* SMTP reply to send, or NULL */
+	const struct rescue_copy *copy; /* message to store, or NULL */
 	const char *skipped;            /* recipient deferred because its domain is not local, or NULL */
 	bool is_closed;                 /* close the connection after the reply */
 };

@@ -21,7 +21,7 @@ enum {
 	DEFERRAL_LIMIT_MS = 24 * 3600000,
 	/* Relays retry about hourly. A longer gap than this resets a message's deferral timer. */
 	DEFERRAL_GAP_MS = 6 * 3600000,
-	DEFERRALS_MAX = 65536, /* messages that are tracked: 2 MiB */
+	DEFERRALS_MAX = 65536, /* maximum messages tracked (2 MiB) */
 	MESSAGE_ID_SIZE = 16,
 };
 
@@ -67,7 +67,7 @@ struct verdict_facts {
 	enum postmaster postmaster;
 };
 
-/* Return the names that logs and envelopes use, such as "quarantined" and "unknown-user". Static storage. */
+/* These functions return static names for logs and envelopes, such as "quarantined" and "unknown-user". */
 const char *outcome_name(enum outcome outcome);
 const char *refusal_cause_name(enum refusal_cause cause);
 
@@ -80,7 +80,6 @@ struct deferrals {
 	unsigned count;
 };
 
-/* Frees the entries. */
 void deferrals_fini(struct deferrals *deferrals);
 
 /* Checks the current recipient before contacting the server. OUTCOME_DELIVERED means proceed. */

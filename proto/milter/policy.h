@@ -45,10 +45,10 @@ enum milter_decision {
 	MILTER_FORWARD_REPLY, /* forward the home's reply to the client */
 	MILTER_QUEUE,         /* reply 250 and queue the message */
 	MILTER_RETRY,         /* 451 */
-	MILTER_NOT_LISTED,    /* 450: the list may be out of date */
+	MILTER_NOT_LISTED,    /* 450: the recipient list may be out of date */
 	MILTER_OVER_QUOTA,    /* 452 */
 	MILTER_TOO_LARGE,     /* 452: the home may come back with a higher limit */
-	MILTER_MASKED,        /* 451 */
+	MILTER_MASKED,        /* 451: see milter_mail.is_masked */
 };
 
 /* Decides on a recipient or a message. For a message, `route->is_listed` must cover all recipients. */

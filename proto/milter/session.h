@@ -19,7 +19,7 @@
  */
 enum {
 	MILTER_COMMAND_TIMEOUT_MS = 170000,
-	MILTER_SEND_TIMEOUT_MS = 150000, /* whole message; 100 MiB is queued below 6 Mbit/s */
+	MILTER_SEND_TIMEOUT_MS = 150000, /* whole message; enough for 100 MiB at 6 Mbit/s */
 	MILTER_VERDICT_TIMEOUT_MS = 400000,
 };
 
@@ -68,7 +68,7 @@ struct milter_transaction {
 	enum milter_state state;
 	struct milter_route route;    /* for the first accepted recipient, or else the latest one */
 	enum home_answer answer;      /* the home's latest response */
-	struct smtp_reply reply;      /* if HOME_DECLINES */
+	struct smtp_reply reply;      /* the home's reply, if HOME_DECLINES */
 	unsigned recipient_count;     /* recipients accepted so far */
 	uint64_t declared_size, size; /* bytes: from SIZE= (or 0), and received so far */
 	uint8_t last_byte;            /* last message byte sent */

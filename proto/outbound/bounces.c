@@ -37,7 +37,7 @@ void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, 
 	bool is_same_typo = failure->is_bad_address && strcmp(failure->recipient, bounces->recipient) == 0;
 
 	get_today(bounces, now_s)->bounces++;
-	/* Skip typos during a warning, or resending to the corrected address would clear the warning. */
+	/* During a warning, ignore mistyped addresses: resending to the correct one would clear it. */
 	if (failure->is_bad_address && bounces_are_repeated(bounces, now_s))
 		return;
 	if (has_series_ended(bounces, now_s))

@@ -26,13 +26,13 @@ enum {
 /* Zeroed: not tested. Times are monotonic. */
 struct exit_port_test {
 	enum exit_port state;
-	struct reason reason; /* if EXIT_PORT_BLOCKED */
+	struct reason reason; /* why the port is considered blocked */
 	int64_t tested_ms;    /* when the latest test ended; 0: never */
 	/* The last domain whose MX responded, or else the first one tried; "": none. */
 	struct domain_name known;
 	struct domain_name recipient; /* the latest recipient domain to trigger a test */
 	int64_t waiting_ms;           /* when the recipient started waiting; 0: none is waiting */
-	uint64_t generation;          /* changes with `state` */
+	uint64_t generation;          /* incremented when `state` changes */
 };
 
 /*

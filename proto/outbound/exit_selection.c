@@ -103,7 +103,7 @@ unsigned exit_reply_code(const struct exchange_result *result)
 		return EXIT_ACCEPTED;
 	if (code == SMTP_BAD_SYNTAX && is_about_address)
 		return code;
-	/* Only 1.1 exits reply 550 here, from a From header check that also catches legitimate mail. */
+	/* Defer on 550: only version 1.1 exits send it here, from a From check with false positives. */
 	if (code / 100 == 5 && code != SMTP_REJECTED && result->step == STEP_MESSAGE)
 		return code;
 	if ((code == SMTP_TOO_LARGE || code == SMTP_NO_STORAGE) && result->step >= STEP_MAIL)
@@ -129,7 +129,7 @@ static bool is_sent(const struct exchange_result *result)
 bool exits_is_notification(
         const struct smarthost_status *status, const uint8_t relay[KEY_SIZE], const struct envelope *envelope)
 {
-	/* A message that the exit received over SMTP has a client, so an outsider cannot forge this. */
+	/* Mail that the exit received over SMTP always has a client address, so it cannot match. */
 	return envelope->sender[0] == '\0' && envelope->origin.address.length == 0 &&
 	       find_contact(status, relay) < status->exit_count;
 }

@@ -48,8 +48,8 @@ bool exits_sync_status(struct smarthost_status *status, const struct exit_list *
 /*
  * Maps an exit's reply to the code for the mail server. Most failures become EXIT_DEFERRED, because a 5xx may
  * be the exit's mistake and another exit may accept the message. Only 501 for an address, 552 for the size
- * and a rejection after DATA are final. 452 is also forwarded, so that the server sends the remaining
- * recipients in a new transaction.
+ * and any 5xx but 550 after the final dot are permanent. 452 is also forwarded, so that the server sends the
+ * remaining recipients in a new transaction.
  */
 unsigned exit_reply_code(const struct exchange_result *result);
 

@@ -77,7 +77,7 @@ static bool has_open_route(const struct routes *routes, const struct member *fri
 	return false;
 }
 
-/* A period also ends if the clock is set back to before its start. It could last for years otherwise. */
+/* Tests whether the 24-hour period is still running. Setting the clock back before its start ends it. */
 static bool is_current(const struct outbound_usage *usage, const struct context *ctx)
 {
 	return ctx->now.wall_ms < usage->period_end_ms &&
@@ -105,7 +105,7 @@ static void count_recipient(struct outbound_policy *policy, struct context *ctx,
 	usage->recipients++;
 	policy->generation++;
 	persist_put(ctx, PERSIST_OUTBOUND_USAGE, bytes_of(friend->key, KEY_SIZE), &usage_schema, usage);
-	/* An empty queue is rarely listed, and the quota depends on the listing. */
+	/* The quota check needs a recent queue listing, and an empty queue is otherwise rarely listed. */
 	task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms + job_types[JOB_QUEUE].task.interval_ms);
 }
 
@@ -186,7 +186,7 @@ static bool is_probe_sender(const char *sender)
 	       bytes_equal(bytes_of(sender, (size_t)(at_sign - sender)), text_bytes(OUTBOUND_PROBE_USER));
 }
 
-/* On this machine, a local domain's MX may resolve to a private address, which the MTA ignores. */
+/* Returns true for a static route or a local domain, whose MX may resolve here to a private address. */
 static bool bypasses_mx(const struct context *ctx, const struct routes *routes, const char *recipient)
 {
 	const struct route *route = find_open_route(routes, recipient);

@@ -43,10 +43,10 @@ enum login_attempt { LOGIN_NONE, LOGIN_ACCEPTED, LOGIN_FAILED };
 struct submission {
 	struct smtp_server smtp;
 	enum submission_request request; /* pending request; blocks further input */
-	enum login_attempt attempt;      /* set by the last call; MAIL without AUTH counts as a failure */
+	enum login_attempt attempt;      /* set by submission_feed(); MAIL without AUTH is a failure */
 	bool has_tls, is_logged_in;
 
-	char original_sender[MAILBOX_SIZE]; /* before it was rewritten */
+	char original_sender[MAILBOX_SIZE]; /* MAIL FROM before any rewrite to postmaster */
 
 	unsigned strikes; /* counts every line before login, and bad commands after it */
 };

@@ -39,7 +39,7 @@ size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out);
  * the other fields.
  */
 struct header_counter {
-	const char *line; /* with its LF; borrowed */
+	const char *line; /* the line to count, including LF; borrowed */
 	unsigned count;
 	size_t column; /* bytes of the current line so far */
 	bool differs;  /* the current line does not match `line` */

@@ -29,7 +29,7 @@ static bool consists_of(struct bytes text, const char *punctuation, bool allows_
 }
 
 /*
- * Returns the index of the ">" that ends the path, or 0. One inside a quoted string doesn't count. Brackets
+ * Returns the index of the ">" that ends the path, or 0. Ignores brackets in quoted strings. Brackets may
  * nest, as in <Shop <a@shop.example>>, which Postfix accepts.
  */
 static size_t find_path_end(struct bytes text)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * SMTP client side of the ingress: one connection to the mail server, for one transaction or probe.
+ * SMTP client side of the ingress: one connection to the mail server or an exit, for a transaction or probe.
  *
  * Every command is rebuilt from validated values (SPEC 9.5), nothing is pipelined, and no message data is
  * sent before the server's 354. If TLS is required, replies received before the certificate is verified never
@@ -96,7 +96,7 @@ enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input
 /* Resumes after ACTION_START_TLS, once the handshake is complete. */
 enum exchange_action exchange_tls_ready(struct exchange *exchange);
 
-/* Returns the failure of `result` if it has one, or else its text. */
+/* Converts `result` to a reason: its failure code if set, otherwise the reply text. */
 struct reason exchange_reason(const struct exchange_result *result);
 
 /* Returns true for an "unknown user" or "relay denied" reply, neither of which depends on the client. */

@@ -35,7 +35,7 @@ static const char *const answer_replies[ANSWERS] = {
 
 /* --- The original client --- */
 
-/* Decodes xtext (RFC 3461 4), and keeps the name only if it is safe. */
+/* Decodes a HELO name from xtext (RFC 3461 4). Sets `out` to "" unless it passes helo_is_safe(). */
 static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 {
 	uint8_t name[HELO_SIZE];
@@ -57,7 +57,7 @@ static void set_helo(char out[HELO_SIZE], struct bytes xtext)
 	out[length] = '\0';
 }
 
-/* Stores the queue ID without decoding it, if it is safe. */
+/* Stores the queue ID undecoded. Sets `out` to "" if it is unavailable, too long or unprintable. */
 static void set_queue_id(char out[QUEUE_IDENT_SIZE], struct bytes xtext)
 {
 	memset(out, 0, QUEUE_IDENT_SIZE);

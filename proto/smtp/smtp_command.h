@@ -12,7 +12,7 @@ enum { COMMAND_LINE_MAX = 8192 }; /* fits the longest address an MTA accepts, fu
 /* Buffers one command line. Zero-initialize before use. */
 struct command_reader {
 	char line[COMMAND_LINE_MAX];
-	size_t length; /* COMMAND_LINE_MAX: too long; the rest is skipped */
+	size_t length; /* COMMAND_LINE_MAX means the line overflowed */
 };
 
 enum command_line {

@@ -75,7 +75,7 @@ bool address_is_tunneled(const struct address *address);
 /* Returns true if the address is usable, but only within a private network such as a LAN or VPN. */
 bool address_is_private(const struct address *address);
 
-/* The IPv4 dummy address (RFC 7600). It is never assigned to a host, so no server trusts it. */
+/* The IPv4 dummy address, 192.0.0.8 (RFC 7600). It is never assigned to a host, so no server trusts it. */
 extern const struct address dummy_address;
 
 /* Parses "10.66.0.0/16". Returns RESULT_OK, or RESULT_MALFORMED if it is invalid or has host bits set. */

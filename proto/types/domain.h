@@ -25,7 +25,7 @@
 #define MEMBER_NAME_BYTES (MEMBER_NAME_MAX + 1)
 #define HOST_LABEL_BYTES (MEMBER_NAME_MAX + 1 + KEY_SHORT_LENGTH + 1) /* name, "-", short key, NUL */
 
-/* A domain as a string, by value. */
+/* A domain name string that can be passed and returned by value. */
 struct domain_name {
 	char text[DOMAIN_LENGTH_MAX + 1];
 };
@@ -59,7 +59,7 @@ enum member_name_error {
 	MEMBER_NAME_VALID,
 	MEMBER_NAME_EMPTY,
 	MEMBER_NAME_TOO_LONG,      /* above MEMBER_NAME_MAX */
-	MEMBER_NAME_BAD_CHARACTER, /* other than A-Z, a-z, 0-9 and "_", the set of tinc's node names */
+	MEMBER_NAME_BAD_CHARACTER, /* only A-Z, a-z, 0-9 and "_" are allowed, as in tinc */
 	MEMBER_NAME_ERROR_COUNT
 };
 
@@ -98,9 +98,9 @@ enum result local_part_check(const char *name, size_t length);
 enum result mail_address_check(const char *text, size_t length);
 
 /*
- * Writes the NUL-terminated label of a member's host in the pool zone: the name in lower case, "-", and the
- * short form of the key. Each run of "_" becomes one "-", and none comes first, so that names like "_a" and
- * "ab__c" also give a valid label. Returns RESULT_OK, or RESULT_BAD_NAME as member_name_check() does.
+ * Writes the NUL-terminated label for a member's host in the pool zone: the lowercased name, "-" and the
+ * short key. Underscores become hyphens, with leading and repeated ones dropped so that "_a" and "ab__c"
+ * yield valid labels. Returns RESULT_OK, or RESULT_BAD_NAME if member_name_check() fails.
  */
 enum result host_label(
         const char *name, size_t length, const uint8_t key[KEY_SIZE], char out[HOST_LABEL_BYTES]);

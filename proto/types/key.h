@@ -43,7 +43,7 @@ struct key16_text {
 	char text[KEY_POOL_LENGTH + 1];
 };
 
-/* Return KEY, the short form, and KEY16. A whole key may be passed to key16_text(). */
+/* These functions format a key as KEY, the short form and KEY16. key16_text() also accepts a full key. */
 struct key_text key_text(const uint8_t key[KEY_SIZE]);
 struct key_text key_short_text(const uint8_t key[KEY_SIZE]);
 struct key16_text key16_text(const uint8_t key[KEY16_SIZE]);

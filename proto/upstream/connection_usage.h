@@ -20,7 +20,7 @@ enum {
 	IDLE_AFTER_MS =
 	        3000, /* cumulative; a normal sender needs two round trips from RCPT to the final dot */
 	IDLE_CONNECTIONS_MAX = 8, /* across all relays */
-	/* Keep reporting the top relay this long, since the failed probe it caused may still be showing. */
+	/* Keep reporting the busiest relay this long, since status may still show a probe it made fail. */
 	TOP_RELAY_LINGER_MS = 15000,
 };
 

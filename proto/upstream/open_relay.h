@@ -4,9 +4,9 @@
  * the reply. No I/O, clock or global state.
  *
  * Behind a port proxy every client appears to come from the container's gateway, so a server that trusts its
- * gateway is an open relay. If it doesn't, each rejection counts against the gateway, and fail2ban may ban it
- * for a week after six. Our health probes come from the same address, so each proxy is only tested a few
- * times a week.
+ * gateway is an open relay. On any other server our test is rejected, and six rejections can make fail2ban
+ * ban the gateway for a week. Our health probes come from the same address, so each proxy is only tested a
+ * few times a week.
  */
 #pragma once
 
@@ -39,7 +39,7 @@ enum open_relay_result open_relay_classify(const struct exchange_result *result)
 unsigned proxy_refusals_count(
         const struct proxy_refusals *refusals, unsigned first, const struct proxy_refusal *proxy);
 
-/* Drops entries that are not from the past week, and keeps at most half a table of the newest. */
+/* Keeps only entries from the past week, up to the newest PROXY_REFUSALS_MAX / 2. */
 void proxy_refusals_prune(struct proxy_refusals *refusals, int64_t now_s);
 
 /* Appends a refusal, unless the table is full. */

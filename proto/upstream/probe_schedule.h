@@ -16,7 +16,7 @@ struct probe_schedule {
 	bool is_wanted;     /* a round is due immediately */
 	int64_t probed_ms;  /* when the latest round began */
 	int64_t changed_ms; /* time of the latest change or failure */
-	uint32_t socket;    /* last seen ID of the server's listening socket */
+	uint32_t socket;    /* last seen inode of the server's listening socket */
 };
 
 /* Requests an immediate round and leaves steady state. */

@@ -35,7 +35,7 @@ struct address upstream_probe_source(enum upstream_family family, uint32_t rando
 
 	if (family == UPSTREAM_IPV4)
 		return (struct address){ADDRESS_V4_BYTES, {192, 0, 2, (uint8_t)(1 + random % HOST_COUNT)}};
-	memcpy(&ipv6.bytes[4], &random, sizeof random); /* a ban covers a whole /64 */
+	memcpy(&ipv6.bytes[4], &random, sizeof random); /* vary the /64, since bans cover all of it */
 	return ipv6;
 }
 

@@ -121,7 +121,6 @@ struct upstream_addr_search {
 void upstream_addr_search_init(struct upstream_addr_search *search, const struct upstream_addr *last,
         enum upstream_family family, const struct settings *settings, struct local_networks networks);
 
-/* Frees the candidates. */
 void upstream_addr_search_fini(struct upstream_addr_search *search);
 
 /*

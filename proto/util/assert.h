@@ -12,6 +12,6 @@
 /* Exits with status 1, without a core dump, if `condition` is false because an allocation has failed. */
 #define MEMORY(condition) ((condition) ? (void)0 : out_of_memory(__FILE__, __LINE__))
 
-/* Write one line to stderr and end the process. Use the macros above. */
+/* These functions print one line to stderr and terminate. Call them through the macros above. */
 _Noreturn void invariant_failed(const char *condition, const char *file, int line);
 _Noreturn void out_of_memory(const char *file, int line);

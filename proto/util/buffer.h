@@ -21,7 +21,7 @@ struct buffer {
 /* Frees the content and zeroes the struct, including `max`. */
 void buffer_fini(struct buffer *buffer);
 
-/* Appends `length` bytes; `data` may be NULL if that is 0. */
+/* Appends `length` bytes. `data` may be NULL if `length` is 0. */
 void buffer_append(struct buffer *buffer, const void *data, size_t length);
 
 /* Appends each of the strings, without their NULs. Faster than buffer_printf(). */
@@ -36,10 +36,10 @@ void buffer_printf(struct buffer *buffer, const char *format, ...) __attribute__
 struct bytes buffer_bytes(const struct buffer *buffer);
 
 /*
- * Moves the content, which must not be empty, to the caller, who frees it. The buffer can then be used again.
- * After an error, returns that error instead, sets *data to NULL and *length to 0, and calls buffer_fini().
+ * Transfers the content, which must not be empty, to the caller to free, and resets the buffer for reuse. If
+ * an append failed, returns that error, sets *data to NULL and *length to 0, and calls buffer_fini().
  */
 enum result buffer_take(struct buffer *buffer, uint8_t **data, size_t *length);
 
-/* Like buffer_take(), but appends a NUL that *length does not count. The bound must not have been reached. */
+/* Like buffer_take(), but appends a NUL not counted in *length. Aborts if the size limit is exceeded. */
 uint8_t *buffer_take_text(struct buffer *buffer, size_t *length);

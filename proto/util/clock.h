@@ -13,7 +13,7 @@ struct timestamp {
 	int64_t wall_ms; /* since 1970 UTC; may jump either way */
 };
 
-/* The deadline of something that is not scheduled. Adding to it overflows. */
+/* Deadline meaning "not scheduled". Do not add to it, or it will overflow. */
 #define NEVER_MS INT64_MAX
 
 /* Returns the earlier time, or the shorter duration. */

@@ -103,5 +103,5 @@ void reason_store(const struct reason **stored, const struct reason *reason);
 /* Flattens the reason to untranslated text, for display only. */
 struct reason reason_as_text(struct reason reason);
 
-/* Copies as much of `text` as fits, and replaces each byte that is not printable ASCII by "?". */
+/* Copies as much of `text` as fits, replacing anything but printable ASCII with "?". */
 void sanitize_text(struct bytes text, char out[REASON_SIZE]);

@@ -33,7 +33,7 @@ uint32_t rng_uniform(struct rng *rng, uint32_t bound)
 	uint32_t limit, value;
 
 	INVARIANT(bound > 0);
-	/* Values from the last, incomplete multiple of `bound` would favor small results. */
+	/* Retry values at or above `limit` to avoid modulo bias. */
 	limit = UINT32_MAX - UINT32_MAX % bound;
 	do {
 		rng_bytes(rng, &value, sizeof value);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/beacon.h"
 
-/* The index is the key in the map. New fields go at the end (SPEC 13.3). */
+/* A field's index is its MessagePack map key, so new fields must go at the end (SPEC 13.3). */
 static const struct field beacon_fields[] = {
         FIELD(FIELD_FIXED, struct beacon, key, KEY_SIZE),
         FIELD(FIELD_UINT, struct beacon, seq, INT64_MAX),

@@ -21,9 +21,9 @@ struct beacon {
 	bool mail_up;         /* the author's MTA is responding */
 	bool draining;        /* the author is about to stop relaying */
 	struct bytes reached; /* set of relays this publisher can reach; display only (SPEC 11.3) */
-	uint8_t queued_step;  /* how many messages it has queued for friends, in coarse steps */
+	uint8_t queued_step;  /* number of messages queued for friends, in coarse steps */
 	uint8_t oldest_step;  /* the age of the oldest queued message, in coarse steps */
-	bool is_full;         /* its queue has no space for more mail */
+	bool is_full;         /* the author's queue has no room for more mail */
 };
 
 /* The fields of a beacon; exported for generators of test input. */
@@ -39,6 +39,6 @@ enum result beacon_sign(const struct beacon *beacon, const uint8_t secret[SECRET
 /* Returns true if the two differ in more than `seq`, or if `previous` is zeroed. */
 bool beacon_differs(const struct beacon *previous, const struct beacon *current);
 
-/* Writes the entry of `reached` for the relay with this KEY16, reached at `address`. */
+/* Builds the `reached` entry recording that the relay with this KEY16 was reached at `address`. */
 void reached_entry(
         const uint8_t key[KEY16_SIZE], const struct address *address, uint8_t out[REACHED_ENTRY_SIZE]);

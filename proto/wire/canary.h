@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The format of a canary: a real message that tests a relay (SPEC 11.4). It comes from the null sender, and
- * goes to one of two local parts at a domain of the member. Its body has one
- * line with an unpredictable token. Pure.
+ * Canary format. A canary is a real message that tests a relay (SPEC 11.4). It is sent from the null sender
+ * to one of the two local parts below, at one of the member's domains. One line of its body holds an
+ * unpredictable token. Pure.
  */
 #pragma once
 

@@ -33,7 +33,7 @@ enum {
 	SERVES_SIZE_MAX = CARD_SERVES_MAX * KEY16_SIZE,
 };
 
-/* The index is the key in the map. New fields go at the end (SPEC 13.3). */
+/* A field's index is its MessagePack map key, so new fields must go at the end (SPEC 13.3). */
 static const struct field card_fields[] = {
         FIELD(FIELD_FIXED, struct card, key, KEY_SIZE),
         FIELD(FIELD_UINT, struct card, seq, INT64_MAX),

@@ -16,12 +16,12 @@ enum {
 	CARD_SELECTED_MAX = 8, /* relays per member; bounds the address records of KEY16.POOL */
 	CARD_SERVES_MAX = 1024,
 	CARD_STATIC_ROUTES_MAX = 16 * 1024, /* bytes */
-	PINS_MAX = 3,                       /* a member has one key; the format leaves space for a rollover */
+	PINS_MAX = 3,                       /* a member has one TLS key; the rest allow for rollover */
 	PIN_SIZE = 32,                      /* SHA-256 of a SubjectPublicKeyInfo (RFC 7469 2.4) */
 	TINC_KEY_SIZE = 270,                /* a 2048-bit RSA public key: PKCS #1 in DER */
 	WIREGUARD_KEY_SIZE = 32,
 	DNSKEY_SIZE = 64,   /* a public key of DNSSEC algorithm 13 (RFC 6605 4) */
-	SOFTWARE_SIZE = 32, /* with the NUL */
+	SOFTWARE_SIZE = 32, /* including the NUL */
 	POOLS_MAX = 2,      /* one pool, and a spare at another registrar */
 	POOLS_TEXT_MAX = POOLS_MAX * (DOMAIN_LENGTH_MAX + 1),
 };
@@ -60,26 +60,26 @@ struct card {
 	const uint8_t *key; /* KEY_SIZE bytes: the author */
 	uint64_t seq;       /* wall time of signing, in ms; always increases (SPEC 4.3) */
 	char name[MEMBER_NAME_BYTES];
-	struct endpoint vpn;             /* where its meshd listens */
-	struct address public4, public6; /* where senders reach its MTA; length 0: none */
-	bool relays;                     /* it accepts inbound mail for friends */
-	bool offers_outbound;            /* it sends friends' outbound mail */
+	struct endpoint vpn;             /* where the member's meshd listens */
+	struct address public4, public6; /* the MTA's public addresses; length 0 if absent */
+	bool relays;                     /* the member accepts inbound mail for friends */
+	bool offers_outbound;            /* the member is an exit for its friends */
 	struct bytes friends;            /* set of keys, KEY_SIZE bytes each */
-	struct bytes selected;           /* set of KEY16s: the relays that it asks to serve it */
-	struct bytes serves;             /* set of KEY16s: the members for which it relays */
-	struct bytes domains;            /* the domains that it claims */
+	struct bytes selected;           /* set of KEY16s: the relays this member wants to use */
+	struct bytes serves;             /* set of KEY16s: the members this member relays for */
+	struct bytes domains;            /* the domains this member claims */
 	struct home home;
 	struct bytes vpn_key; /* as in struct vpn_key */
-	/* Its ingress cannot pass an IPv6 client address to its mail server (SPEC 10.5). */
+	/* The member's ingress cannot pass an IPv6 client address to the mail server (SPEC 10.5). */
 	bool is_ipv4_only;
 	struct bytes left_out; /* set of KEY16s: selected relays that are excluded from DNS */
-	struct bytes dnskey;   /* its DNSSEC key for the pool (DNSKEY_SIZE bytes), or empty */
+	struct bytes dnskey;   /* DNSSEC key for the pool (DNSKEY_SIZE bytes), or empty */
 	struct mx_pins mx_pins;
 	char software[SOFTWARE_SIZE]; /* name and version, in printable ASCII; may be empty */
-	bool has_dynamic_address;     /* its public addresses may be reassigned to other hosts (SPEC 4.6) */
-	struct bytes pools;           /* names of its pool zones, encoded like `domains`; empty: none yet */
-	bool lists_static_routes;     /* false: any of its routes may be static (SPEC 9.2) */
-	struct bytes static_routes;   /* domains with static routes, encoded like `domains` */
+	bool has_dynamic_address;     /* public4 and public6 may be reassigned to other hosts (SPEC 4.6) */
+	struct bytes pools;           /* pool zone names, encoded like `domains`; may be empty */
+	bool lists_static_routes;   /* `static_routes` is complete; else any route may be static (SPEC 9.2) */
+	struct bytes static_routes; /* domains with static routes, encoded like `domains` */
 };
 
 /* Schemas for embedding in other records. They add no framing. */
@@ -106,13 +106,13 @@ bool is_same_community(struct bytes pools, struct bytes other_pools);
 /* Returns true if both have the same port, and the same pins in the same order. */
 bool home_equal(const struct home *a, const struct home *b);
 
-/* Returns true if `pin` is one of the home's. */
+/* Returns true if `pin` matches one of the home's pins. */
 bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE]);
 
 /* Returns true if `pin` is in the set. */
 bool mx_pins_contain(const struct mx_pins *set, const uint8_t pin[PIN_SIZE]);
 
-/* Appends `pin`, unless the set has it already or is full. */
+/* Appends `pin` unless it is already present or the set is full. */
 void mx_pins_add(struct mx_pins *set, const uint8_t pin[PIN_SIZE]);
 
 /* Returns true if both have the same address, port and pins. */

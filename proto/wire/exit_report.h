@@ -23,13 +23,13 @@ enum exit_names {
 	EXIT_NAMES_OK = 1,
 	EXIT_NAMES_NO_PTR = 2,
 	EXIT_NAMES_PTR_ELSEWHERE = 3,  /* the PTR name does not resolve to the exit's address */
-	EXIT_NAMES_HELO_ELSEWHERE = 4, /* the HELO name doesn't resolve to it, or is a literal */
+	EXIT_NAMES_HELO_ELSEWHERE = 4, /* likewise for the HELO name, or HELO is an address literal */
 	EXIT_NAMES_STATES = EXIT_NAMES_HELO_ELSEWHERE + 1
 };
 
 /* The HELO that the exit uses for this friend's null-sender mail. The values are part of the wire format. */
 enum bounce_helo {
-	BOUNCE_HELO_UNKNOWN = 0, /* no HELO name yet, or a 1.1 exit, which uses it for all friends */
+	BOUNCE_HELO_UNKNOWN = 0, /* no HELO name yet, or a 1.1 exit (same name for all friends) */
 	BOUNCE_HELO_NAME = 1,    /* the exit's HELO name, reserved for this friend */
 	BOUNCE_HELO_LITERAL = 2, /* the exit's address literal */
 	BOUNCE_HELOS = BOUNCE_HELO_LITERAL + 1
@@ -45,13 +45,13 @@ struct exit_report {
 	uint8_t port;               /* enum exit_port; newer peers may send other values */
 	uint8_t names;              /* enum exit_names; newer peers may send other values */
 	struct address source;      /* the exit's sole sending address (IPv4); length 0: unknown */
-	struct domain_name helo;    /* "": not known yet */
+	struct domain_name helo;    /* the exit's HELO name, or "" if not known yet */
 	struct domain_name ptr;     /* the name in the PTR record of `source`; "": none */
 	bool carries_bounces;       /* the exit accepts the null sender */
 	uint32_t limit;             /* recipients per day, per friend */
 	uint32_t used;              /* how much of `limit` this friend has used */
 	uint32_t stuck;             /* this friend's deferred recipients */
-	uint32_t stuck_oldest_s;    /* arrival of the oldest deferred one, in Unix time on the exit */
+	uint32_t stuck_oldest_s;    /* Unix time when the oldest deferred message arrived */
 	struct reason stuck_reason; /* the last reply, or why there was none */
 	uint8_t bounce_helo;        /* enum bounce_helo; newer peers may send other values */
 };

@@ -12,7 +12,7 @@
 struct expiry_counter {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	uint32_t count;   /* each recipient counts as a message */
-	uint32_t first_s; /* changes only if the relay has restarted the count */
+	uint32_t first_s; /* first expiry; changes only if the relay restarts the count */
 	uint32_t last_s;
 };
 

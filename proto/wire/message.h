@@ -156,8 +156,8 @@ struct have_entry {
 struct queue_entry {
 	struct bytes domain;
 	uint64_t count;      /* messages */
-	uint64_t kib;        /* their total size */
-	uint64_t oldest_s;   /* arrival of the oldest, in seconds since 1970 */
+	uint64_t kib;        /* total size of the messages */
+	uint64_t oldest_s;   /* Unix time when the oldest message arrived */
 	struct bytes reason; /* the home's reply or the MTA's message; not sanitized */
 	uint8_t deferral;    /* enum deferral; newer peers may send other values */
 	uint16_t reply_code; /* the home's reply code; 0: none or unknown */
@@ -192,7 +192,7 @@ struct message {
 	bool has_failed;        /* QUEUE_LIST: the queue could not be listed */
 	uint32_t
 	        total; /* QUEUE_LIST: how many messages match, listed or not. QUEUE_LOSS: how many are lost */
-	uint64_t lost_s;         /* QUEUE_LOSS: when, in seconds since 1970 */
+	uint64_t lost_s;         /* QUEUE_LOSS: Unix time of the loss */
 	struct exit_report exit; /* EXIT_STATUS: not sanitized */
 
 	const void *entries; /* for message_write(): the list, as an array of `count` entry structs */

@@ -83,7 +83,7 @@ static const struct format {
         {0xd0, 0xd0, TYPE_SCALAR, 1, 0}, {0xd1, 0xd1, TYPE_SCALAR, 2, 0}, {0xd2, 0xd2, TYPE_SCALAR, 4, 0},
         {0xd3, 0xd3, TYPE_SCALAR, 8, 0}, {0xc7, 0xc7, TYPE_EXT, 1, 0}, {0xc8, 0xc8, TYPE_EXT, 2, 0},
         {0xc9, 0xc9, TYPE_EXT, 4, 0}, {0xd4, 0xd8, TYPE_FIX_EXT, 0, 0},
-        {0x00, 0xff, TYPE_INVALID, 0, 0}, /* only 0xc1 is left */
+        {0x00, 0xff, TYPE_INVALID, 0, 0}, /* catch-all; only the unused tag 0xc1 gets here */
 };
 
 void reader_init(struct reader *reader, struct bytes input)
@@ -232,8 +232,8 @@ struct address reader_address(struct reader *reader, bool is_optional)
 }
 
 /*
- * The children of an array or a map are just more values to skip, so depth costs no stack. Each value takes
- * at least one byte, so a huge count ends at the end of the input, long before it could overflow.
+ * Array and map elements are added to `count` instead of recursing, so nesting uses no stack. Each value
+ * consumes at least one byte, so the input runs out long before `count` could overflow.
  */
 void reader_skip_extensions(struct reader *reader, uint64_t count)
 {

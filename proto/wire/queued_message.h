@@ -13,7 +13,7 @@
 
 enum {
 	QUEUED_MESSAGES_MAX = 100, /* entries in one listing; the newest are kept */
-	QUEUED_ADDRESS_SIZE = 256, /* with the NUL (RFC 5321 4.5.3.1.3) */
+	QUEUED_ADDRESS_SIZE = 256, /* including the NUL (RFC 5321 4.5.3.1.3) */
 	QUEUE_ID_SIZE = 33,
 };
 
@@ -30,7 +30,7 @@ enum deferral {
 /* One recipient of one message. The strings are printable ASCII, unless they come straight from the wire. */
 struct queued_message {
 	char id[QUEUE_ID_SIZE];           /* the MTA's queue id */
-	uint32_t arrival_s;               /* since 1970 */
+	uint32_t arrival_s;               /* Unix time */
 	char sender[QUEUED_ADDRESS_SIZE]; /* "": the null sender */
 	char recipient[QUEUED_ADDRESS_SIZE];
 	uint8_t deferral; /* enum deferral; newer peers may send other values */

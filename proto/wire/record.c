@@ -16,7 +16,7 @@ static bool is_owned_text(const struct field *field)
 	return field->type == FIELD_TEXT || field->type == FIELD_LINES;
 }
 
-/* Returns the pointer that is stored at `member`, whatever it points to. */
+/* Reads a pointer of any type from `member`. */
 static void *load_pointer(const void *member)
 {
 	void *pointer;
@@ -52,7 +52,7 @@ void record_fini(const struct schema *schema, void *record)
 	memset(record, 0, schema->size);
 }
 
-/* --- Copying. Each unshare_*() replaces memory that a shallow copy shares with its original. --- */
+/* --- Copying. The unshare_*() functions turn a shallow copy into a deep one. --- */
 
 static void unshare_list(const struct field *field, uint8_t *record)
 {

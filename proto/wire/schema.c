@@ -174,7 +174,7 @@ static uint64_t read_framing(struct reader *reader, const struct schema *schema)
 	return reader->error == RESULT_OK ? count - least : 0;
 }
 
-/* Reads and checks map key `index`, if there are keys. Later versions keep them consecutive (SPEC 4.2). */
+/* For FRAMING_MAP, reads the next key, which must equal `index`: keys are always consecutive (SPEC 4.2). */
 static void read_key(struct reader *reader, const struct schema *schema, uint64_t index)
 {
 	if (schema->framing == FRAMING_MAP && reader_uint(reader, UINT32_MAX) != index)

@@ -35,13 +35,13 @@ enum field_type {
 	FIELD_RECORD,           /* a struct of schema `element` */
 	FIELD_ARRAY,            /* an array with an unsigned count: up to `max` records of schema `element` */
 
-	/* Views point into the input. They exist only in MessagePack. */
+	/* View types, which point into the input. Supported only in MessagePack. */
 	FIELD_FIXED,  /* const uint8_t *: a bin of exactly `max` bytes */
 	FIELD_BIN,    /* struct bytes: a bin of up to `max` bytes */
 	FIELD_STR,    /* struct bytes: a str of up to `max` bytes */
 	FIELD_DOMAIN, /* struct bytes: a str that passes domain_check() */
 
-	/* The record owns these. They exist only in JSON, so that no peer can make us allocate. */
+	/* Heap-allocated types, owned by the record. JSON only, so that peers cannot make us allocate. */
 	FIELD_TEXT,   /* char *: a word of up to `max` bytes */
 	FIELD_LINES,  /* char *: words, each followed by a line feed */
 	FIELD_NAMES,  /* struct domain_list: words */
@@ -52,10 +52,10 @@ enum field_type {
 struct field {
 	const char *name; /* the struct member's name; NULL: the record is a single bare value */
 	enum field_type type;
-	size_t offset, size; /* of the member in the struct */
+	size_t offset, size; /* position and size of the struct member */
 	uint64_t max;
-	const struct schema *element; /* FIELD_RECORD, FIELD_ARRAY, FIELD_LIST */
-	size_t count_offset;          /* FIELD_ARRAY, FIELD_LIST */
+	const struct schema *element; /* schema of the nested record or list entries */
+	size_t count_offset;          /* offset of the entry count, for FIELD_ARRAY and FIELD_LIST */
 	/*
 	 * Missing in older versions. For MessagePack the type needs a zero value; see is_zero() in schema.c.
 	 */
@@ -118,7 +118,7 @@ struct schema {
 /* Initializes the first three members of a struct schema. */
 #define SCHEMA(record, table) .fields = (table), .count = ARRAY_COUNT(table), .size = sizeof(record)
 
-/* Return and set the value of a FIELD_UINT or FIELD_ENUM of `record`. */
+/* Getter and setter for a FIELD_UINT or FIELD_ENUM in `record`. */
 uint64_t field_get_number(const struct field *field, const void *record);
 void field_set_number(const struct field *field, void *record, uint64_t number);
 

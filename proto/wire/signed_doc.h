@@ -44,9 +44,9 @@ void document_hash(struct bytes document, uint8_t hash[HASH_SIZE]);
 const uint8_t *signed_doc_author(struct bytes document);
 
 /*
- * Verifies the signature, and only then decodes the body into `out` (SPEC 4.1), whose views point into
- * `document`. `is_verified` skips the signature, for a document that has passed before.
- * Returns RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or a reader error.
+ * Verifies the signature and only then decodes the body into `out` (SPEC 4.1), whose views point into
+ * `document`. Set `is_verified` to skip the signature check for a previously verified document. Returns
+ * RESULT_OK, RESULT_TOO_LARGE, RESULT_BAD_SIGNATURE, or a reader error.
  */
 enum result signed_doc_decode(
         const struct document_type *type, struct bytes document, bool is_verified, void *out);

@@ -106,7 +106,7 @@ enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line)
 		if (has_more)
 			reply->text[CODE_DIGITS] = ' ';
 	} else {
-		memcpy(reply->text, line.data, CODE_DIGITS); /* the lines may disagree */
+		memcpy(reply->text, line.data, CODE_DIGITS); /* the last line's code wins */
 		append_text(reply, text_bytes(" "));
 		reply->offers_starttls |= is_keyword(first_word(prose), "STARTTLS");
 		reply->offers_8bitmime |= is_keyword(first_word(prose), "8BITMIME");

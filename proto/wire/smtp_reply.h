@@ -48,7 +48,7 @@ enum smtp_line {
 /* Adds one line, without its CRLF, to `reply`. The line may hold any bytes. */
 enum smtp_line smtp_reply_add_line(struct smtp_reply *reply, struct bytes line);
 
-/* Returns the failure of `reply` if it has one, or else its text. */
+/* Converts `reply` to a reason: its failure code if set, otherwise the reply text. */
 struct reason smtp_reply_reason(const struct smtp_reply *reply);
 
 /* Returns true if `reply` reports a temporary server problem: 4.3.x, or a bare 421 or 452. */

@@ -49,8 +49,8 @@ list_empty_queue() {
 	echo '{"domains": []}'
 }
 
-# list_recipients: implements list-recipients. The operator's `recipients` file takes precedence. Other
-# domains go, one per line, to the driver's list_server_recipients, which prints input for
+# list_recipients: implements list-recipients. The operator's `recipients` file takes precedence. Domains not
+# in that file are piped, one per line, to the driver's list_server_recipients, which prints input for
 # parse-recipients.awk.
 list_recipients() {
 	local domains given=''

@@ -16,5 +16,5 @@ BEGIN {
 	next
 }
 
-# The characters of a dot-string in lower case, without "#", which would begin a comment.
+# Accept lowercase dot-string characters (RFC 5321) except "#", which would start a comment.
 is_valid_domain && length($0) <= LOCAL_PART_LENGTH_MAX && /^[a-z0-9!$%&'*+.\/=?^_`{|}~-]+$/

@@ -149,8 +149,8 @@ def domain_stats:
 def as_field:
 	gsub("[^!-~]"; "?") | .[-255:];
 
-# "@DOMAIN" selects a whole domain. Case is ignored, and so is an extension ("+...") unless the listed address
-# has one. cli/commands/trace.c does the same.
+# Tests whether an address matches $listed_address, where "@DOMAIN" matches a whole domain. Ignores case, and
+# ignores "+extension" unless $listed_address has one. cli/commands/trace.c uses the same rules.
 def is_listed_address:
 	ascii_downcase
 	| if $listed_address | startswith("@") then sub(".*@"; "@")

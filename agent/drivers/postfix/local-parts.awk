@@ -8,7 +8,7 @@
 
 {
 	key = tolower($1)
-	sub(/:$/, "", key) # the format of aliases(5)
+	sub(/:$/, "", key) # aliases(5) keys end in a colon
 	at = index(key, "@")
 	if (key == "@" domain)
 		print "*"

@@ -49,7 +49,7 @@ function reject() {
 	printf "skipped a malformed route (%s, line %d)\n", input, FNR >"/dev/stderr"
 }
 
-# Sets a domain's state and what follows it on the stored line.
+# Sets a domain's state and the remaining fields of its stored line.
 function set_route(domain, new_state, new_details) {
 	state[domain] = new_state
 	details[domain] = new_details

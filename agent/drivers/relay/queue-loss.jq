@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Reads an array of two list-queue results, from before and after the queue's identity changed. Prints the
-# lost_s and lost fields, or nothing if no mail is missing.
+# lost_s and lost fields, or nothing if the old queue had mail and all of it is still there.
 #
 # If a domain's oldest message is still queued, the loss is at least the drop in its count. Otherwise all its
 # mail counts as lost.

@@ -42,14 +42,14 @@ struct exit_link {
 	struct exit_list exits; /* in the order to try for this recipient */
 	unsigned tried;
 	struct exit_answer answer; /* best answer so far */
-	bool has_exit;             /* the current exit has accepted a recipient */
+	bool has_exit;             /* an exit accepted a recipient and now owns the transaction */
 	bool is_lost;              /* no usable exit: fail the rest of the transaction with `answer` */
 
 	struct stream *stream;
 	enum phase phase;
 	struct exchange exchange;
 	bool is_line_start;
-	struct bytes pending; /* to be written before anything else happens */
+	struct bytes pending; /* unsent output; flushed before the next step */
 	uint8_t buffer[2 * EXIT_CHUNK_MAX];
 };
 

@@ -27,7 +27,7 @@ enum {
 
 static const struct address addresses[] = {
         {ADDRESS_V4_BYTES, {127, 0, 0, 1}}, {ADDRESS_V4_BYTES, {127, 0, 0, 25}},
-        {ADDRESS_V4_BYTES, {169, 254, 25, 25}}, /* ingress-rules.sh puts it on `lo` */
+        {ADDRESS_V4_BYTES, {169, 254, 25, 25}}, /* added to `lo` by ingress-rules.sh */
 };
 
 struct smarthost_listener {
@@ -170,7 +170,7 @@ static bool update_tls(struct ingress *ingress)
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 	SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* any client could fill it */
+	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* any client could fill the cache */
 	if (!tls_use_own_certificate(context, &ingress->paths)) {
 		SSL_CTX_free(context);
 		return smarthost->tls != NULL;

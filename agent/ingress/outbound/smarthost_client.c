@@ -36,9 +36,9 @@ struct smarthost_client {
 	struct exit_link *link;
 	bool awaits_link; /* reads and timeouts are suspended until the link calls back */
 	char id[QUARANTINE_ID_SIZE];
-	struct mailbox *accepted; /* grown by array_add() */
+	struct mailbox *accepted; /* recipients accepted by the exit */
 	unsigned accepted_count;
-	uint64_t size; /* of the message so far, in bytes */
+	uint64_t size; /* message bytes received so far */
 };
 
 /* --- The transaction --- */
@@ -79,7 +79,7 @@ static void record_answer(struct smarthost_client *client, const struct exit_ans
 		for (unsigned i = 0; i < client->accepted_count; i++)
 			log_recipient(client, client->accepted[i].text, answer);
 	}
-	/* Null-sender mail never bounces, so counting it would make a failure look like a success. */
+	/* Skip null-sender mail: it never bounces, so it would always count as delivered. */
 	if (session->request == SUBMIT_END && is_accepted && session->smtp.envelope.sender[0] != '\0')
 		bounces_record_message(&client->ingress->status.smarthost.bounces, client->accepted,
 		        client->accepted_count, time(NULL));

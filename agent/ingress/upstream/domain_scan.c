@@ -12,7 +12,7 @@ struct domain_scan {
 	struct ingress *ingress;
 	domain_scan_done_fn *done;
 	struct upstream *upstream;      /* one connection per client address */
-	struct address client;          /* external on the first pass; length 0 (local) on the second */
+	struct address client;          /* probe source: external on pass 1, local (length 0) on pass 2 */
 	struct domain_name probed;      /* domain that already passed a local probe, or "" */
 	struct checked_domain *domains; /* a copy, since the settings may be reloaded */
 	unsigned count;

@@ -21,7 +21,7 @@ struct open_relay_check {
 
 	struct local_networks networks;
 	unsigned next;               /* index in `networks` */
-	unsigned first_new_refusal;  /* index in `plan.refusals` */
+	unsigned first_new_refusal;  /* first entry in `plan.refusals` added by this run */
 	struct address address;      /* address being probed */
 	struct proxy_refusal proxy;  /* identifies the listener on `address` */
 	uint32_t hung_listener;      /* inode of a listener that timed out; skipped from then on */

@@ -152,7 +152,7 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 	scan_if_due(ingress);
 }
 
-/* Runs the open relay check only behind a port proxy, to keep rejections out of other servers' logs. */
+/* Runs the open relay check only if a port proxy was found, since it leaves rejections in the mail log. */
 static void on_ipv6_search_done(struct ingress *ingress)
 {
 	struct open_relay_check_plan plan = {.refusals = &ingress->status.proxy_refusals, .refusals_max = 1};

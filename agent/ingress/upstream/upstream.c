@@ -34,7 +34,7 @@ enum {
 };
 
 enum phase {
-	PHASE_CONNECTING, /* or not connected */
+	PHASE_CONNECTING, /* also used while disconnected */
 	PHASE_DIALOGUE,
 	PHASE_HANDSHAKE,
 	PHASE_MESSAGE,
@@ -62,7 +62,7 @@ struct upstream {
 	unsigned address_count, tried;
 	struct address source; /* bind address for non-transparent connections; length 0: any */
 
-	enum probe_identity identity; /* probes only */
+	enum probe_identity identity; /* how a probe identifies itself; unused for mail */
 	unsigned tried_identities;
 	struct exchange_result first_result; /* result for the first identity tried; code 0: none yet */
 
@@ -73,7 +73,7 @@ struct upstream {
 	struct exchange exchange;
 	off_t message_offset;
 	bool is_line_start;
-	struct bytes pending; /* to be written before anything else happens */
+	struct bytes pending; /* unsent output; flushed before the next step */
 	uint8_t buffer[2 * CHUNK_SIZE];
 };
 

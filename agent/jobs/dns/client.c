@@ -287,7 +287,7 @@ static void resend_unless_answered(const struct exchange *exchange)
 	int64_t resend_ms = blocking_now_ms() + UDP_RESEND_MS;
 
 	if (resend_ms < exchange->deadline_ms && !blocking_wait(exchange->socket_fd, POLLIN, resend_ms))
-		send_query(exchange); /* if this fails, the first may still be answered */
+		send_query(exchange); /* on failure, the original query may still be answered */
 }
 
 static ldns_pkt *exchange_once(struct dns_client *client, const struct address *server,
@@ -305,7 +305,7 @@ static ldns_pkt *exchange_once(struct dns_client *client, const struct address *
 	return response;
 }
 
-/* Returns a complete response with any rcode, or NULL. A truncated one could lack a part of an RRset. */
+/* Returns a response with any rcode, or NULL. Rejects truncated responses, whose RRsets may be partial. */
 static ldns_pkt *query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const ldns_pkt *query)
 {
@@ -371,7 +371,7 @@ static void read_resolv_conf(struct dns_client *client)
 		add_resolver(client, strsep(&line, " \t\r"));
 	}
 	free(text);
-	if (client->resolver_count == 0) /* the default of resolv.conf(5) */
+	if (client->resolver_count == 0) /* default to localhost, per resolv.conf(5) */
 		client->resolvers[client->resolver_count++].address = loopback_address;
 }
 

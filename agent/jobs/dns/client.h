@@ -27,7 +27,7 @@ enum {
 };
 
 enum dns_transport {
-	DNS_UDP, /* repeated over TCP if the response is truncated */
+	DNS_UDP, /* retried over TCP if the response is truncated */
 	DNS_TCP, /* an off-path attacker cannot forge the response */
 };
 
@@ -47,7 +47,7 @@ struct dns_client {
 	bool wants_dnssec;
 };
 
-/* Prepares a client with the resolvers of meshd.conf, or else of /etc/resolv.conf. Borrows `config`. */
+/* Initializes a client with the resolvers from meshd.conf, or else /etc/resolv.conf. Borrows `config`. */
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
 
 /*
@@ -112,8 +112,8 @@ const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, l
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
 
 /*
- * Tests whether the host of an MX record can be looked up. Unlike domain_check() it allows "_", as senders
- * do: Cloudflare serves an MX whose host is proxied as _dc-mx.HASH.DOMAIN.
+ * Returns true if `name` is usable as an MX host. Unlike domain_check(), this allows "_", as senders do:
+ * Cloudflare rewrites a proxied MX host to _dc-mx.HASH.DOMAIN.
  */
 bool dns_name_is_host(const char *name);
 

@@ -44,8 +44,8 @@ static void collect_record(void *context, const ldns_rr *record)
 }
 
 /*
- * Replaces the pool's own NS set by the one in the parent zone, read by AXFR from the server that holds both
- * zones. Changes nothing if the transfer fails.
+ * Replaces the pool's own NS set with the parent zone's, read by AXFR from the server that hosts both zones.
+ * Changes nothing if the transfer fails.
  */
 static void read_parent_by_transfer(struct dns_client *client, const char *parent, struct dns_zone *pool)
 {
@@ -133,7 +133,7 @@ static bool query_own_addresses(
 	unsigned found;
 
 	if (response == NULL)
-		return false; /* a timeout proves nothing */
+		return false; /* a failed query is inconclusive */
 	found = add_own_addresses(server, response, type);
 	/* Publishers never write CNAMEs, but senders would follow a forged one, so resolve its target. */
 	alias = dns_find_record(ldns_pkt_answer(response), own_name, LDNS_RR_TYPE_CNAME);

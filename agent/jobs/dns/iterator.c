@@ -28,7 +28,7 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 
 /* --- Reading records --- */
 
-/* Adds the addresses of one type that `records` has for `owner` (NULL: for any name). */
+/* Adds the A or AAAA records for `owner` to `server`. A NULL `owner` matches any name. */
 static void add_addresses(
         struct dns_server *server, const ldns_rr_list *records, const char *owner, ldns_rr_type type)
 {
@@ -44,7 +44,7 @@ static void add_addresses(
 	server->address_count += added;
 }
 
-/* Drops the IPv4 addresses if we cannot reach them, and the server has IPv6 too. */
+/* Drops the server's IPv4 addresses if we have no route to them and it also has an IPv6 address. */
 static void prefer_reachable(const struct dns_client *client, struct dns_server *server)
 {
 	unsigned first = 0; /* IPv4 comes first */
@@ -99,8 +99,8 @@ void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_
 }
 
 /*
- * Asks `authority` for the addresses of `name` and adds them to `server`. Returns false if it does not
- * answer with authority. If `name` is an alias, sets `target` instead.
+ * Queries `authority` for the addresses of `name` and adds them to `server`. If `name` is a CNAME, sets
+ * `target` instead. Returns false if there is no authoritative answer.
  */
 static bool query_addresses(struct dns_client *client, const struct address *authority, const char *name,
         struct dns_server *server, char target[DNS_NAME_SIZE])
@@ -111,7 +111,7 @@ static bool query_addresses(struct dns_client *client, const struct address *aut
 
 		if (response == NULL || !ldns_pkt_aa(response)) {
 			ldns_pkt_free(response);
-			return i > 0; /* a server that fails only for AAAA has answered */
+			return i > 0; /* tolerate a failure of the AAAA query alone */
 		}
 		alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
 		if (alias == NULL)
@@ -236,7 +236,7 @@ enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, u
 	return query_cut(client, zone_server(client, parent, index, 0), parent->name, name, child);
 }
 
-/* Sets `root` from the root hints. It has no servers if they cannot be read. */
+/* Loads the root hints into `root`, leaving it without servers if the file is unreadable. */
 static void read_root_hints(struct dns_zone *root)
 {
 	FILE *file = fopen(DNS_ROOT_HINTS_PATH, "re");
@@ -265,7 +265,7 @@ static enum dns_cut query_root(struct dns_client *client, const char *label, str
 
 		prefer_reachable(client, server);
 		if (server->address_count > 1)
-			server->address_count = 1; /* retry with another server instead */
+			server->address_count = 1; /* on failure, try another server, not another address */
 		cut = query_cut(client, server, root.name, label, zone);
 	}
 	return cut;
@@ -290,7 +290,7 @@ static bool find_top_level_zone(struct dns_client *client, const char *label, st
 	return zone->server_count > 0;
 }
 
-/* Returns the suffix of `name` that has one label more than its suffix `shorter`. */
+/* Extends `shorter`, a suffix of `name`, by one label to the left. */
 static const char *add_label(const char *name, const char *shorter)
 {
 	const char *start = shorter - 1;
@@ -357,7 +357,7 @@ static ldns_pkt *query_authoritative(struct dns_client *client, const char *name
 	return NULL;
 }
 
-/* Works like query_authoritative(), and follows CNAME records into other zones, as a resolver does. */
+/* Like query_authoritative(), but follows CNAME records into other zones, as a resolver does. */
 static ldns_pkt *query_following_cnames(
         struct dns_client *client, const char *name, ldns_rr_type type, unsigned aliases_left)
 {

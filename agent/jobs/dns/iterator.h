@@ -16,7 +16,7 @@
 #include "agent/jobs/dns/client.h"
 
 enum {
-	DNS_ZONE_SERVERS_MAX = 13,    /* as many as the largest zones have; further ones are ignored */
+	DNS_ZONE_SERVERS_MAX = 13,    /* enough for the largest zones; extra servers are ignored */
 	DNS_SERVER_ADDRESSES_MAX = 4, /* per address family */
 };
 

@@ -198,7 +198,7 @@ static enum sts_record look_up_sts(struct dns_client *client, const char *domain
 	return sts;
 }
 
-/* Looks up the MX records of answer->domain, and fills in the rest of `answer`. */
+/* Looks up the MX records for answer->domain and fills in the rest of `answer`. */
 static void look_up(struct dns_client client, struct mx_answer *answer)
 {
 	struct dns_zone zone;

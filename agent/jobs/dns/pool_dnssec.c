@@ -132,8 +132,10 @@ static void validate_ds_set(struct dns_client *client, struct dns_zone *parent, 
 	if (response == NULL) {
 		result->reason = validator.reason;
 	} else if (security == DNS_INSECURE) {
-		/* An insecure answer need not mean an unsigned parent: a signed parent with NSEC3 opt-out
-		 * gives one too when there is no DS record (RFC 5155 8.6). */
+		/*
+		 * An insecure answer does not imply an unsigned parent: with NSEC3 opt-out, a signed parent's
+		 * "no DS record" answer is also insecure (RFC 5155 8.6).
+		 */
 		bool is_opt_out = ldns_pkt_ancount(response) == 0 && is_secure_zone(&validator, parent->name);
 
 		result->status = is_opt_out ? DS_VALIDATED : DS_PARENT_UNSIGNED;
@@ -176,7 +178,7 @@ static void check_parent(
 	ldns_pkt_free(ds);
 }
 
-/* --- A name server's copy --- */
+/* --- Each name server's copy of the zone --- */
 
 /* Two responses that together show whether a server returns keys, signatures and denial proofs. */
 struct samples {
@@ -230,7 +232,7 @@ static void read_keys(const ldns_rr_list *records, const char *pool, struct zone
 	}
 }
 
-/* Checks how the server at copy->address signs the pool, and fills in the rest of `copy`. */
+/* Checks the pool's signatures as served by copy->address and fills in the rest of `copy`. */
 static void check_copy(struct dns_client *client, const char *pool, struct zone_copy *copy)
 {
 	struct samples samples = {.keys = NULL};

@@ -8,7 +8,7 @@
 #include "agent/jobs/dns/client.h"
 
 struct rrsig_check {
-	enum signature_status status; /* of the best signature; never SIGNATURE_NO_ANSWER */
+	enum signature_status status; /* best result among the RRSIGs; never SIGNATURE_NO_ANSWER */
 	const ldns_rr *key;           /* signing key; NULL if the signature is missing or invalid */
 	/* Signature expiry as Unix time; valid only if `key` is set. */
 	int64_t expires_s;

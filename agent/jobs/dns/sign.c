@@ -9,7 +9,7 @@
 #include "agent/net/zone_signer.h"
 #include "proto/util/assert.h"
 
-/* Returns the time in seconds, raised above our last serial and the secondary's if necessary. */
+/* Returns the next SOA serial: the Unix time, raised above our last serial and the secondary's if needed. */
 static uint32_t next_serial(const struct worker *worker, const struct job_request *request)
 {
 	struct job_result secondary = {.type = JOB_SOA_SERIAL};

@@ -47,7 +47,7 @@ struct evaluation {
 
 /* --- Reading --- */
 
-/* Adds the SPF records of `response`. Returns false if they are too long. */
+/* Reads the SPF records in `response` into `policy`. Returns false if they are too long. */
 static bool read_policy(const ldns_pkt *response, struct policy *policy)
 {
 	const ldns_rr_list *records = ldns_pkt_answer(response);
@@ -71,7 +71,7 @@ static bool read_policy(const ldns_pkt *response, struct policy *policy)
 	return fits;
 }
 
-/* Copies the next term into `term`, and advances `*rest`. Returns false at the end. */
+/* Copies the next term into `term` and advances `*rest`. Returns false at the end. */
 static bool next_term(const char **rest, char term[TERM_SIZE])
 {
 	size_t length;

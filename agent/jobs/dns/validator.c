@@ -28,8 +28,8 @@ static bool is_answered_with_signature(struct dns_client client, const char *nam
 }
 
 /*
- * Returns true if this machine's resolvers supply the first links of a chain of trust. Many routers drop
- * signatures, and systemd-resolved refuses all records of a top-level domain.
+ * Returns true if the local resolvers return DNSSEC signatures for the root and a top-level domain. Many
+ * routers strip signatures, and systemd-resolved refuses all queries for a top-level domain.
  */
 static bool resolvers_pass_signatures(const struct dns_client *client)
 {
@@ -80,7 +80,7 @@ void dns_validator_init(struct dns_validator *validator, struct dns_client *clie
 		for (unsigned i = 0; i < client->resolver_count; i++)
 			add_forwarder(validator, &client->resolvers[i]);
 	} else {
-		/* libunbound will follow referrals itself. A hostile one must not lead it to our loopback. */
+		/* libunbound will follow referrals itself, so stop hostile ones from pointing to loopback. */
 		ub_ctx_set_option(validator->unbound, "do-not-query-localhost:", "yes");
 	}
 	if (uncached != NULL)

@@ -31,7 +31,6 @@ struct dns_validator {
 void dns_validator_init(
         struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached);
 
-/* Frees what the validator owns. */
 void dns_validator_fini(struct dns_validator *validator);
 
 /*

@@ -37,9 +37,9 @@ enum {
 	FALLBACK_RESERVE_MS = 15000, /* reserved for the next delivery method if one times out */
 	POSTMASTER_MS = 10000,       /* reserved for the postmaster's copy of an alert */
 	COMMAND_TIMEOUT_MS = 20000,
-	MESHCTL_ARGUMENTS_MAX = 32, /* limits how many subjects an alert describes */
+	MESHCTL_ARGUMENTS_MAX = 32, /* also caps the problems described in one alert */
 	MESSAGE_ID_BYTES = 12,
-	SUBJECT_NAMES_MAX = 6, /* further ones are only counted */
+	SUBJECT_NAMES_MAX = 6, /* names listed in the Subject; the rest become "+N" */
 };
 
 struct delivery {
@@ -214,7 +214,7 @@ static bool deliver_without_resolver(struct delivery *delivery, struct dns_clien
 	return is_delivered || deliver_to_address(delivery, &loopback_address);
 }
 
-/* Delivers through the local MTA, or else by the MX of `domain`. */
+/* Delivers through the local MTA or directly to the MX for `domain`. Fails `result` if neither works. */
 static void deliver(
         struct delivery *delivery, const struct config *config, const char *domain, struct job_result *result)
 {
@@ -238,8 +238,8 @@ static void deliver(
 }
 
 /*
- * Delivers to an external address: first `by_exit` through an exit, reserving time for the fallbacks. If
- * everything fails, reports the exit's error, since a home with an exit can rarely send directly.
+ * Delivers to an external address. First sends the message `by_exit` through an exit, leaving time to fall
+ * back to deliver(). If both fail, reports the exit's error: a home with an exit can rarely send directly.
  */
 static void deliver_external(struct delivery *delivery, const struct worker *worker,
         const struct alert_message *by_exit, struct job_result *result)
@@ -302,7 +302,7 @@ static bool deliver_to_postmaster(const struct worker *worker, const char *subje
 	return deliver_to_home_server(&delivery, worker->config);
 }
 
-/* Runs alert_command with `text` as its input. Returns false, and sets `reason`, if it fails. */
+/* Runs alert_command with `text` as its input. On failure, sets `reason` and returns false. */
 static bool run_command(const struct worker *worker, const struct alert_request *alert, const char *subject,
         const char *text, struct reason *reason)
 {
@@ -404,7 +404,7 @@ void job_outage_notice(
 	compose(&delivery, worker, notice->address, text);
 	/* The local MTA would accept the notice even if port 25 is blocked, hiding the failure. */
 	delivery.skips_local_mta = true;
-	delivery.reason = failure_reason(FAILURE_NO_MX); /* until an address is tried */
+	delivery.reason = failure_reason(FAILURE_NO_MX); /* reported if there is no address to try */
 	deliver_external(&delivery, worker, &delivery.message, result);
 	free(text);
 }

@@ -10,7 +10,7 @@
 #include "proto/util/clock.h"
 #include "store/ingress_relays.h"
 
-enum { EXIT_SESSION_MS = 12000 }; /* an exit may test its port for 4 s at RCPT */
+enum { EXIT_SESSION_MS = 12000 }; /* an exit may delay RCPT by 4 s to test port 25 */
 
 enum smtp_status alert_transfer(struct smtp_session *session, const struct alert_message *message)
 {

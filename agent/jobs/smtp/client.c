@@ -67,7 +67,7 @@ static bool send_bytes(const struct smtp_session *session, struct bytes data)
 	return true;
 }
 
-/* Appends to the input buffer, which must not be full. Returns false and sets errno if nothing comes. */
+/* Reads more data into the input buffer, which must not be full. Returns false and sets errno on failure. */
 static bool receive_bytes(struct smtp_session *session)
 {
 	uint8_t *end = session->input + session->input_length;
@@ -92,7 +92,7 @@ static bool receive_bytes(struct smtp_session *session)
 
 /* --- Commands and replies --- */
 
-/* Passes the line that ends at `newline` to the reply, and removes it from the input buffer. */
+/* Moves the line ending at `newline` from the input buffer into `session->reply`. */
 static enum smtp_line take_line(struct smtp_session *session, const uint8_t *newline)
 {
 	size_t used = (size_t)(newline - session->input) + 1;

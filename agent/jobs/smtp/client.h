@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The SMTP client (RFC 5321) of all jobs: probes, canaries, alert mail and smtp-check. The ingress cannot
- * block, so it uses proto/smtp/exchange.h; both parse replies with proto/wire/smtp_reply.h.
+ * SMTP client (RFC 5321) shared by all jobs: probes, canaries, alert mail and smtp-check. The ingress cannot
+ * block, so it uses proto/smtp/exchange.h instead. Both parse replies with proto/wire/smtp_reply.h.
  *
- * Blocking, for worker processes. A server cannot stall us: each step and the whole
- * session have a deadline, and lines and replies are bounded. TLS authenticates
- * nothing by itself; the caller compares `pin`.
+ * Blocking, for worker processes. A server cannot stall us: each step and the whole session have a deadline,
+ * and lines and replies are bounded. TLS certificates are not verified; the caller must check `pin`.
  */
 #pragma once
 

@@ -17,7 +17,7 @@
 #include "agent/jobs/smtp/client.h"
 
 enum {
-	HOSTS_PER_DOMAIN = 2, /* the best MX of some domains never answers ("nolisting") */
+	HOSTS_PER_DOMAIN = 2, /* some domains deliberately have a dead primary MX ("nolisting") */
 	STAGGER_MS = 250,
 	POLL_MS = 10,
 	LOOKUP_TIMEOUT_MS = 10000,
@@ -25,7 +25,7 @@ enum {
 };
 
 struct attempt {
-	struct address address; /* length 0: none is known */
+	struct address address; /* target; length 0 until resolved */
 	const char *domain;     /* "" if the target is a relay */
 	unsigned rank;          /* MX index in preference order, from 0 */
 	enum exit_port outcome;
@@ -87,7 +87,7 @@ static void look_up(const struct config *config, struct attempt *attempt)
 	}
 }
 
-/* Waits for the turn of attempt `index`. Returns false if another has succeeded meanwhile. */
+/* Sleeps until attempt `index` is due. Returns false if another attempt succeeds first. */
 static bool wait_for_turn(struct test *test, unsigned index)
 {
 	int64_t turn_ms = blocking_now_ms() + (int64_t)index * STAGGER_MS;
@@ -113,7 +113,7 @@ static void make_attempt(void *context, unsigned index)
 	            &session, NULL, &(struct endpoint){attempt->address, RELAY_PORT}, SESSION_TIMEOUT_MS)) {
 		test->is_open = true;
 		attempt->outcome = EXIT_PORT_OPEN;
-		smtp_read_greeting(&session); /* only so that QUIT does not come too early */
+		smtp_read_greeting(&session); /* avoid sending QUIT before the greeting */
 	} else {
 		attempt->outcome = EXIT_PORT_BLOCKED;
 		attempt->reason =

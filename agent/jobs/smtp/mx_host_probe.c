@@ -76,8 +76,10 @@ static void probe_address(void *context, unsigned index)
 	struct smtp_session session;
 	enum smtp_status status;
 
-	/* Otherwise whoever controls the MX host's DNS records could make us connect to our loopback, LAN or
-	 * VPN. */
+	/*
+	 * Skip private addresses, or whoever controls the MX host's DNS could make us connect to loopback,
+	 * the LAN or the VPN.
+	 */
 	if (!settings_is_public(probe->settings, address)) {
 		set_result(result, MX_HOST_UNREACHABLE, failure_reason(FAILURE_PRIVATE_ADDRESS));
 		return;

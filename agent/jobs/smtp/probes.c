@@ -121,8 +121,8 @@ static uint16_t loopback_port(const struct paths *paths)
 }
 
 /*
- * The relay recognizes our canaries by their source address, which matches our ingress. For the local relay,
- * avoid port 25, which on loopback may belong to the operator's mail server.
+ * Sends a canary from our ingress's address, which is how the relay recognizes it as ours. For the local
+ * relay, avoids port 25, which on loopback may belong to the operator's mail server.
  */
 void job_canary(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
