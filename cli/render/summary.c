@@ -154,6 +154,18 @@ static void print_exit_row(struct summary *summary, const json_t *exit)
 		fprintf(summary->out, " (%s)", evidence_word("untested"));
 }
 
+/* Lists the parties that could redirect all mail despite several relays (SPEC 16.1). `why` explains. */
+static void print_trust_row(struct summary *summary, const json_t *view)
+{
+	const json_t *publishers = json_object_get(view, "publishers");
+
+	if (json_array_size(json_object_get(view, "relay_paths")) == 0 || json_array_size(publishers) == 0)
+		return;
+	begin_row(summary, _("DNS control:"));
+	print_members(summary->out, publishers);
+	fputs(_(" and the domain registrars"), summary->out);
+}
+
 static void print_quarantine_row(struct summary *summary, const json_t *view)
 {
 	enum { KIB = 1024 };
@@ -184,6 +196,7 @@ void print_summary(FILE *out, const json_t *view)
 		begin_row(&summary, _("Publishing:"));
 		fputs(field_word(view, "pool"), out);
 	}
+	print_trust_row(&summary, view);
 	print_quarantine_row(&summary, view);
 	if (summary.has_rows)
 		fputc('\n', out);
