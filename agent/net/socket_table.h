@@ -33,9 +33,9 @@ bool socket_table_find_connection(const struct endpoint *client, const struct en
 
 /*
  * Returns true if `user` owns a connection that has received exactly `bytes` and sent nothing. Ignores
- * connections to local port `own_port`.
+ * connections to local port `local_port`.
  */
-bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t own_port);
+bool socket_table_has_greeted_client(uid_t user, uint64_t bytes, uint16_t local_port);
 
 /* Returns true if there is a connection to `port` from a local address with a source port below 1024. */
 bool socket_table_has_privileged_local_client(uint16_t port);
