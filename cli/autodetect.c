@@ -111,8 +111,8 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
 
 /*
- * Rates how likely `interface` is the VPN's. tinc names its interface after the net. The interfaces of other
- * VPNs are point-to-point (WireGuard) or TUN/TAP devices.
+ * Rates how likely it is that `interface` belongs to the VPN. tinc names its interface after the network.
+ * Other VPNs use point-to-point (WireGuard) or TUN/TAP devices.
  */
 static enum match match_vpn(const struct ifaddrs *interface, const struct address *address, const char *net)
 {

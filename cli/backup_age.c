@@ -11,7 +11,7 @@
 #include "store/identity.h"
 
 #define BACKUP_DATE_FILE ".last-backup"
-#define WATCHED_VARIABLE "MESHD_BACKUP_WATCHED" /* set for the meshctl commands that our scripts run */
+#define WATCHED_VARIABLE "MESHD_BACKUP_WATCHED" /* suppresses the reminder in nested meshctl calls */
 
 enum { INITIAL_SETUP_S = 24 * 3600 };
 
@@ -52,7 +52,7 @@ void backup_age_print(const struct paths *paths)
 		print(_("The backup has no date. Its configuration was last changed on %s.\n"), date);
 }
 
-/* Version 1 didn't record its backups, so only a new server is known to have none. */
+/* Version 1.x didn't record backups, so assume that any server over a day old may have one. */
 static bool may_have_backup(const struct paths *paths)
 {
 	time_t created_s = modified_s(paths, IDENTITY_FILE);

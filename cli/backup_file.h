@@ -13,7 +13,7 @@
 #include "proto/util/buffer.h"
 
 struct backup_file {
-	const char *name;      /* for messages */
+	const char *name;      /* file name to show in messages */
 	struct buffer archive; /* the file's contents */
 	struct path scratch;   /* the private directory, or "" */
 	struct paths paths;    /* where the files were unpacked */
@@ -34,11 +34,11 @@ enum exit_status backup_file_unpack(struct backup_file *backup, const struct cli
 /* Reports that the file is damaged or is not a backup. */
 enum exit_status backup_file_fail(const struct backup_file *backup);
 
-/* Returns the translated advice for a user who isn't root and wants to read the backup `name`. */
+/* Returns translated advice on rerunning the command as root. `name` is the backup file, or "-". */
 const char *backup_file_root_remedy(const char *name);
 
 /* Undoes backup_file_unpack(), which can then be called again. */
 void backup_file_remove_unpacked(struct backup_file *backup);
 
-/* Removes the private directory and frees the rest. */
+/* Removes the unpacked files and frees the archive. */
 void backup_file_close(struct backup_file *backup);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Code shared by meshctl's commands: the parsed command line, and loading and lookup helpers. Commands are
- * listed in command_table.c. Queries use meshd's control socket; all other commands edit the configuration or
- * run a script, and work without meshd.
+ * listed in command_table.c. Queries use meshd's control socket; most other commands edit the configuration
+ * or run a script, and work without meshd.
  */
 #pragma once
 
@@ -24,9 +24,9 @@ struct cli {
 	unsigned argc; /* number of arguments, without options; within the command's min and max */
 	char **argv;   /* NULL-terminated; argv[-1] is the last word of the command's name */
 	struct {
-		const char *name, *value; /* NULL: not given */
+		const char *name, *value; /* NULL if the option was not given */
 	} options[COMMAND_OPTIONS_MAX];
-	unsigned timeout_s; /* how long to wait for meshd's answer; 0: the default */
+	unsigned timeout_s; /* how long to wait for meshd to respond; 0 for the default */
 };
 
 /* Returns the value of an option such as "--since", "" if it takes none, or NULL if it was not given. */
@@ -41,7 +41,7 @@ enum exit_status fail_config(const struct cli *cli, const struct config_error *e
 /* Loads this member's public key, or prints the error and returns false. */
 bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 
-/* Converts a domain as typed to lower case and drops a final dot. Prints the error if it is invalid. */
+/* Lowercases a domain entered by the user and strips a trailing dot. Prints an error if it is invalid. */
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
 /*
@@ -59,16 +59,15 @@ const struct friend *friend_by_key(const struct settings *settings, const uint8_
 /* Finds a former friend by key prefix or name (the most recently removed wins). Returns NULL if none. */
 const struct former_friend *former_friend_by_name(const struct settings *settings, const char *typed);
 
-/* Tests whether `typed` is this member's name or a prefix of its key (at least 8 characters). */
+/* Tests whether `typed` is the blocked member's name or a prefix of its key (at least 8 characters). */
 bool blocked_matches(const struct blocked *blocked, const char *typed);
 
 /* Returns true if the operator has given a friend exactly this name. */
 bool has_friend_named(const struct settings *settings, const char *name);
 
 /*
- * Switches permanently to the user ID of the ingress, or prints the error. The ingress is exposed to the
- * network, so root must not read its files (quarantine, message log) with root's privileges. Defined in
- * commands/quarantine.c.
+ * Permanently drops privileges to the ingress user, or prints an error. The ingress is exposed to the
+ * network, so its files (quarantine, message log) must not be read as root. Defined in commands/quarantine.c.
  */
 enum exit_status become_ingress_user(const struct cli *cli);
 

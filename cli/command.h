@@ -15,21 +15,21 @@ enum command_group {
 	GROUP_SET_UP,
 	GROUP_CONFIGURE,
 	GROUP_STOP,
-	GROUP_HIDDEN, /* for the MTA, meshd, the scripts and the tests */
+	GROUP_HIDDEN, /* omitted from help; run by the MTA, meshd, scripts and tests */
 };
 
 enum {
-	MANY_ARGUMENTS = 1000, /* the max_arguments of a command that has no real limit */
+	MANY_ARGUMENTS = 1000, /* max_arguments value for "unlimited" */
 	COMMAND_EXAMPLES_MAX = 4,
 };
 
 struct command_option {
 	const char *name;  /* "--since" */
-	const char *value; /* its placeholder, such as N_("TIME"); NULL: it takes no value */
+	const char *value; /* placeholder for the argument, such as N_("TIME"); NULL for a flag */
 	const char *help;
 };
 
-/* One command. Its texts are stored in English, and translated when they are printed. */
+/* One command. Its help strings are stored in English and translated when printed. */
 struct command {
 	const char *name; /* "status", or a noun and a verb: "friend add". "NOUN" alone means "NOUN list" */
 	enum exit_status (*run)(struct cli *cli);
@@ -40,7 +40,7 @@ struct command {
 	const char *summary; /* at most 58 columns */
 	const char *details; /* for `COMMAND --help`, or NULL; wrapped unless it contains newlines */
 	struct command_option options[COMMAND_OPTIONS_MAX];
-	const char *examples[COMMAND_EXAMPLES_MAX]; /* at least one; each is what follows "meshctl " */
+	const char *examples[COMMAND_EXAMPLES_MAX]; /* at least one, without the leading "meshctl " */
 	bool needs_no_net;                          /* the command works before `init` */
 	bool parses_own_options;                    /* its options stay in cli->argv */
 	bool is_plugin; /* uses the exit statuses of a monitoring plugin; see plugin_status_of() */
@@ -52,7 +52,7 @@ extern const struct command command_table[];
 /* Options accepted by every command. Ends with an entry whose name is NULL. */
 extern const struct command_option global_options[];
 
-/* Returns the command that is named `first`, or `first` and `second`; NULL if there is none. */
+/* Looks up a one-word (`first`) or two-word (`first` `second`) command. Returns NULL if not found. */
 const struct command *command_find(const char *first, const char *second);
 
 /* Returns true if the name of `command` is `noun` followed by a verb, as in "friend add". */

@@ -218,7 +218,7 @@ static enum exit_status fail_invalid_result(const struct edit *edit, const struc
 	config_fini(&config);
 	if (old.code == error->code && old.file == error->file && strcmp(old.subject, error->subject) == 0)
 		return fail_config(edit->cli, &old);
-	/* The other fixes tell the user to edit the invalid line, which was never written. */
+	/* Other remedies tell the user to edit the invalid line, which was never written. */
 	struct config_message remedy = {""};
 
 	if (error->code == CONFIG_HOME_IS_RELAY)

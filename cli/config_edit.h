@@ -24,7 +24,7 @@ struct edit {
 	struct config_directory directory; /* locked until edit_fini() */
 	char *texts[CONFIG_FILE_COUNT];
 	bool is_changed[CONFIG_FILE_COUNT];
-	struct config config; /* before the change */
+	struct config config; /* parsed from the files before any edits */
 };
 
 /* Locks and loads the files, which must be valid. Call edit_fini() whether or not it succeeds. */
@@ -37,10 +37,10 @@ bool edit_open_unchecked(struct edit *edit, const struct cli *cli);
 void edit_fini(struct edit *edit);
 
 /*
- * Replaces all matching lines of `file` by the one line `replacement`, or appends it if none matches. A line
- * matches if its fields, starting at index `field` (from 0), begin with the words of `value`; the word "*"
- * matches any field, and a last word "#" the end of the fields. The trailing comment of the first match is
- * kept. A NULL `replacement` deletes the matching lines. Returns true if a line matched.
+ * Replaces all matching lines of `file` with the single line `replacement`, or appends it if none match. A
+ * line matches if its fields, starting at index `field` (from 0), begin with the words in `value`. "*"
+ * matches any field, and a final "#" matches the end of the line. The first match keeps its trailing comment.
+ * A NULL `replacement` deletes the matching lines. Returns true if a line matched.
  */
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);

@@ -22,7 +22,7 @@ enum exit_status client_call(
 /* Prints why client_call() returned EXIT_NO_DAEMON, according to errno. Returns EXIT_NO_DAEMON. */
 enum exit_status client_fail(void);
 
-/* Reports an error object of client_call() to the operator. Returns EXIT_FAILED. */
+/* Prints an error object returned by client_call(). Returns EXIT_FAILED. */
 enum exit_status client_fail_with(const struct cli *cli, const json_t *error);
 
 /*

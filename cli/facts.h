@@ -15,7 +15,7 @@ enum facts_depth {
 	FACTS_OFFER_MTA_STS, /* plus MTA-STS instructions for domains without a policy */
 };
 
-/* Tests whether `fact` reports a check that has neither passed nor failed. */
+/* Tests whether `fact` reports that a check could not be run. */
 bool fact_is_not_run(const json_t *fact);
 
 /*

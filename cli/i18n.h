@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Translation of meshctl's messages with gettext. The catalogs are in po/; dev/translations updates them.
+ * Translates meshctl's messages with gettext. The catalogs are in po/; dev/translations updates them.
  *
- * Many servers have LANG set (by ssh, or in /etc/default/locale) to a locale that was never generated.
- * Plain gettext then falls back to English; this module makes it translate all the same.
- * Output is always UTF-8.
+ * Many servers have LANG set (by ssh, or in /etc/default/locale) to a locale that was never generated. Plain
+ * gettext then falls back to English; this module makes it translate anyway. Output is always UTF-8.
  */
 #pragma once
 
@@ -13,7 +12,7 @@
 /* Translates a string literal. */
 #define _(message) translate(message)
 
-/* Plural messages need the same --net handling as the others. */
+/* Override ngettext() so that commands in plural messages also get --net (net_option.h). */
 #undef ngettext
 #define ngettext(singular, plural, count) translate_plural(singular, plural, count)
 
@@ -34,8 +33,8 @@ const char *i18n_language(void);
 const char *i18n_directory(void);
 
 /*
- * Like gettext(), but returns "" for "", where gettext() would return the catalog's header. The commands in
- * the result have --net if they need it (net_option.h).
+ * Like gettext(), but maps "" to "" instead of the catalog header. Also adds --net to any meshctl commands in
+ * the message, if needed (net_option.h).
  */
 const char *translate(const char *message) __attribute__((format_arg(1)));
 

@@ -16,7 +16,7 @@
 
 enum position { AT_MAGIC, AT_NAME, AT_KEY, AT_ADDRESS, AT_PORT, AT_POOL, AT_HOSTS, AT_VPN_KEY, POSITIONS };
 
-/* Each parse_ function stores one field in `out` and returns NULL, or returns what is wrong with it. */
+/* Each parse_*() function stores one field in `out`. It returns NULL on success, or an error message. */
 
 static const char *parse_magic(struct bytes field, struct keyline *out)
 {
@@ -117,8 +117,8 @@ static const struct {
 };
 
 /*
- * Returns true if `token` continues a key that line wrapping has split. `seen` is the text so far of the
- * field at `position`.
+ * Returns true if `token` continues a key that was split by line wrapping. `seen` is the part of field
+ * `position` that has been read so far.
  */
 static bool continues_key(unsigned position, struct bytes seen, const char *token, size_t token_length)
 {
@@ -126,9 +126,7 @@ static bool continues_key(unsigned position, struct bytes seen, const char *toke
 
 	if (position == AT_KEY)
 		return seen.length < KEY_TEXT_LENGTH && !is_address;
-	/*
-	 * A WireGuard key is complete at its base64 padding ("="); a tinc key has none, and fills the buffer.
-	 */
+	/* A WireGuard key ends with base64 padding ("="). A tinc key is unpadded but has a fixed length. */
 	return position == AT_VPN_KEY && seen.length < sizeof(struct vpn_key_text) - 1 &&
 	       seen.data[seen.length - 1] != '=';
 }

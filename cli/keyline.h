@@ -25,7 +25,7 @@ struct keyline {
 	uint8_t key[KEY_SIZE];
 	struct address address;
 	uint16_t port;
-	struct domain_name pool; /* "": none */
+	struct domain_name pool; /* "" if there is no pool */
 	struct vpn_hosts hosts;
 	struct vpn_key vpn_key; /* length 0 unless the VPN is managed */
 };
@@ -37,7 +37,7 @@ struct vpn_key_text {
 /* A parse error, shown as "FIELD: WHAT". Both strings are translated, and in static storage. */
 struct keyline_error {
 	const char *field; /* "key line", "NAME", "KEY", ... */
-	const char *what;  /* what is wrong with the field; NULL: the line is valid */
+	const char *what;  /* what is wrong with the field, or NULL if the line is valid */
 };
 
 /* Parses a pasted key line, even if a mail client wrapped it or quoted it with ">". */

@@ -22,7 +22,7 @@
 #include "store/config/spelling.h"
 
 struct invocation {
-	const char *net; /* NULL: not given */
+	const char *net; /* value of --net, or NULL */
 	const char *prefix;
 	bool is_json, is_explained, wants_help, wants_version;
 	char **words; /* all arguments but the global options, then NULL */
@@ -42,8 +42,8 @@ static bool is_option(const char *word, const char *name)
 }
 
 /*
- * Returns the value of the option at `*at`: the text after "=", or else the next word, to which it advances
- * `*at`. If there is no value, prints the error and returns NULL.
+ * Returns the value of the option at `*at`: the text after "=", or else the next word (advancing `*at`). If
+ * there is no value, prints an error and returns NULL.
  */
 static const char *take_value(char ***at)
 {
@@ -295,7 +295,7 @@ static enum exit_status finish_command(const struct invocation *call, enum exit_
 	return error == ERROR_NONE || status == EXIT_OK ? status : error_exit_status(error);
 }
 
-/* We run programs such as meshd, postconf and nft. After a plain `su`, or in cron, PATH lacks them. */
+/* We run programs such as meshd, postconf and nft, which are not in PATH under cron or a plain `su`. */
 static void add_sbin_to_path(void)
 {
 	const char *path = getenv("PATH");

@@ -2,7 +2,7 @@
 cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73'),
   dependency('intl')]
 
-# The bytes of the style sheet, as the initializer of a C array.
+# Converts the style sheet to a C array initializer.
 page_style = custom_target('page_style', input: 'web/page.css', output: 'page.css.inc', capture: true,
   command: ['sh', '-ec', 'od -An -v -tu1 "$0" | sed "s/[0-9][0-9]*/&,/g"', '@INPUT@'])
 

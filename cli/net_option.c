@@ -31,7 +31,7 @@ const char *net_option_command(void)
 	return option.command[0] != '\0' ? option.command : PROGRAM;
 }
 
-/* Tests whether `text` begins with "meshctl" and the first word of a command. */
+/* Tests whether `text` begins with "meshctl" followed by a command name. */
 static bool begins_command(const char *text)
 {
 	if (strncmp(text, PROGRAM " ", strlen(PROGRAM " ")) != 0)

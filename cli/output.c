@@ -12,10 +12,10 @@
 #include "proto/util/assert.h"
 
 static const struct {
-	const char *name; /* in JSON */
+	const char *name; /* the "code" in JSON output */
 	enum exit_status status;
 } errors[] = {
-        [ERROR_NONE] = {"failed", EXIT_FAILED}, /* a script has failed and printed its own error */
+        [ERROR_NONE] = {"failed", EXIT_FAILED}, /* a script failed and printed its own error */
         [ERROR_USAGE] = {"usage", EXIT_USAGE},
         [ERROR_INVALID_VALUE] = {"invalid_value", EXIT_USAGE},
         [ERROR_NOT_FOUND] = {"not_found", EXIT_USAGE},
@@ -28,11 +28,11 @@ static const struct {
         [ERROR_FAILED] = {"failed", EXIT_FAILED},
 };
 
-/* Global, because it describes the process's one standard output. */
+/* Process-wide, like standard output itself. */
 static struct {
 	bool is_json, is_explained, has_result;
 	enum error_code error;
-	json_t *text, *remedy; /* for that error; NULL if not valid UTF-8 */
+	json_t *text, *remedy; /* message and fix for `error`; NULL if not valid UTF-8 */
 } output;
 
 void output_init(bool is_json, bool is_explained)

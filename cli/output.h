@@ -79,7 +79,7 @@ bool output_is_json(void);
 
 enum reply { REPLY_NONE, REPLY_NO, REPLY_YES };
 
-/* Asks a `question`, already translated. The default is no. REPLY_NONE: the input has ended, or --json. */
+/* Asks a translated `question`; the default is no. Returns REPLY_NONE at end of input or with --json. */
 enum reply ask_yes_or_no(const char *question);
 
 /*
@@ -99,7 +99,7 @@ enum exit_status fail_as(enum error_code code, const char *remedy, const char *f
 /* Like fail_as() with ERROR_FAILED. Not for bad input. */
 enum exit_status fail(const char *remedy, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Like fail(), but reports errno of a failed operation on `path`, with a remedy for the common errors. */
+/* Like fail(), but reports errno after a failed operation on `path` and suggests a fix for common errors. */
 enum exit_status fail_file(const char *path);
 
 /* Returns the code of the first error that was reported. */

@@ -14,12 +14,12 @@ enum { PASTE_SIZE = 2 * KEYLINE_BYTES_MAX };
 /* Ranges of Unicode characters, in UTF-8, and the ASCII character that replaces each of them. */
 static const struct {
 	const char *first, *last;
-	char plain; /* 0: the character is invisible, and is dropped */
+	char plain; /* 0 to drop an invisible character */
 } lookalikes[] = {
         {"\u00a0", "\u00a0", ' '},                            /* no-break space */
         {"\u00ab", "\u00ab", QUOTE},                          /* guillemets */
         {"\u00bb", "\u00bb", QUOTE}, {"\u00ad", "\u00ad", 0}, /* soft hyphen */
-        {"\u2000", "\u200a", ' '},                            /* spaces of fixed widths */
+        {"\u2000", "\u200a", ' '},                            /* fixed-width spaces */
         {"\u200b", "\u200f", 0},                              /* zero-width and directional marks */
         {"\u2010", "\u2015", '-'},                            /* hyphens and dashes */
         {"\u2018", "\u201f", QUOTE},                          /* typographic quotation marks */
@@ -84,7 +84,7 @@ static void copy_plain(const char *at, char out[PASTE_SIZE])
 	out[used] = '\0';
 }
 
-/* Parses `text` without the punctuation that ends the sentence around it. */
+/* Strips trailing whitespace and sentence punctuation from `text`, then parses it. */
 static struct keyline_error parse_trimmed(char *text, struct keyline *out)
 {
 	size_t length = strlen(text);

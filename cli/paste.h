@@ -8,12 +8,12 @@
 
 #include "cli/keyline.h"
 
-/* Returns true if `text` has the first word of a key line, of any version. */
+/* Returns true if `text` contains the start of a key line: "correomesh" followed by any version number. */
 bool paste_has_key_line(const char *text);
 
 /*
  * Like keyline_parse(), but ignores text before the key line, quotation marks around it, and the lines after
- * it. Undoes the special spaces, dashes and invisible characters that chat and mail programs insert. Fails if
- * `text` has two key lines.
+ * it. Normalizes the special spaces, dashes and invisible characters that chat and mail programs insert.
+ * Fails if `text` contains more than one key line.
  */
 struct keyline_error paste_parse_key_line(const char *text, struct keyline *out);

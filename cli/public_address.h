@@ -7,7 +7,7 @@
 #include "cli/cli.h"
 
 struct public_addresses {
-	struct address address4, address6; /* length 0: none, or not known yet */
+	struct address address4, address6; /* length is 0 if absent or not known yet */
 };
 
 /*

@@ -11,7 +11,7 @@
 
 enum {
 	POLL_INTERVAL_MS = 200,
-	POLLS_MAX = 100, /* 20 s: a relay rate-limits its listings, and a long queue takes some seconds */
+	POLLS_MAX = 100, /* 20 s in total: relays rate-limit listings, and long queues are slow to list */
 };
 
 static bool is_pending(const json_t *queues)
@@ -66,7 +66,7 @@ static json_t *get_entry(json_t *summary, json_t *relay, const json_t *message)
 
 	snprintf(domain, sizeof domain, "%s", at_sign != NULL ? at_sign + 1 : "");
 	for (char *at = domain; *at != '\0'; at++)
-		*at = (char)(isgraph(*at & 0x7f) ? tolower(*at & 0x7f) : '?'); /* valid in JSON */
+		*at = (char)(isgraph(*at & 0x7f) ? tolower(*at & 0x7f) : '?'); /* keep it ASCII */
 	for (size_t i = 0; i < json_array_size(summary); i++) {
 		entry = json_array_get(summary, i);
 		if (is_entry_for_relay(entry, relay) && field_equals(entry, "domain", domain) &&
@@ -123,8 +123,8 @@ static void merge_queue(json_t *summary, const json_t *queue)
 		json_t *entry = json_array_get(summary, i);
 		const json_t *listed = json_object_get(entry, "messages");
 		/*
-		 * The count is 0 in an entry just added, or in a relay's report that our home refused its
-		 * probe.
+		 * The count is 0 if the entry was just added, or if the relay only reported a failed probe of
+		 * our home.
 		 */
 		bool has_count = field_integer(entry, "count") > 0;
 

@@ -8,15 +8,14 @@
 #include "cli/cli.h"
 
 /*
- * Asks for the queued messages from or to `address` (NULL: all), and waits up to 20 s for the answers.
- * Returns EXIT_OK with the list of queues in `*queues`, which the caller json_decref()s; otherwise it has
- * reported the failure.
+ * Requests the queued messages from or to `address` (all if NULL) and waits up to 20 s for the responses.
+ * Returns EXIT_OK with the list of queues in `*queues`, which the caller json_decref()s, or prints an error.
  */
 enum exit_status queue_client_query(const struct cli *cli, char *address, json_t **queues);
 
 /*
- * Adds the messages in `queues`, from queue_client_query(), to the entries of `summary`, meshd's answer to
- * `queue`, as their field "messages". The summary is up to a minute old, so where a queue was listed
- * completely, entries are also corrected, added and removed.
+ * Merges `queues` (from queue_client_query()) into `summary` (meshd's `queue` response), adding a "messages"
+ * array to each entry. The summary can be a minute old, so a complete queue listing also corrects, adds and
+ * removes entries.
  */
 void queue_summary_merge(json_t *summary, const json_t *queues);

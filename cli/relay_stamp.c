@@ -14,7 +14,7 @@
 
 #define STAMP_FILE_PREFIX "meshd-relay-config."
 
-enum { DIRECTORY_ENTRIES_MAX = 256 }; /* meshd owns some of the directories, and could fill them */
+enum { DIRECTORY_ENTRIES_MAX = 256 }; /* caps the scan, since meshd could flood the directories it owns */
 
 /* Returns the stamp of a directory and of the files directly in it. */
 static uint64_t stamp_of(const char *parent, const char *name)
@@ -34,7 +34,7 @@ static uint64_t stamp_of(const char *parent, const char *name)
 	return stamp;
 }
 
-/* `files` is the setting `certificate`: one path, or two with a space between them. */
+/* `files` is the `certificate` setting: one path, or two separated by a space. */
 static uint64_t certificate_stamp(const char *files)
 {
 	const char *space = strchr(files, ' ');

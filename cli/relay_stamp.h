@@ -18,8 +18,8 @@ uint64_t relay_stamp_take(const struct paths *paths, const struct config *config
 /* Tests whether the last successful run began with this stamp and the relay is not waiting for a port. */
 bool relay_stamp_is_current(const struct paths *paths, uint64_t stamp);
 
-/* Records a good run. If that fails, the next run is not skipped. */
+/* Records a successful run. If saving fails, the script simply runs again next time. */
 void relay_stamp_save(const struct paths *paths, uint64_t stamp);
 
-/* Makes sure that the next run is not skipped. */
+/* Deletes the saved stamp, forcing the script to run next time. */
 void relay_stamp_forget(const struct paths *paths);

@@ -36,7 +36,7 @@ static bool script_exists(const char *name)
 
 /* --- Variables --- */
 
-/* Writes name='value', quoted so that the shell takes any value literally. Without `out`, exports it. */
+/* Writes a safely quoted name='value' to `out`, or exports the variable if `out` is NULL. */
 static void define(FILE *out, const char *name, const char *value)
 {
 	if (out == NULL) {
@@ -89,7 +89,7 @@ static void define_domains(FILE *out, const char *name, const struct domain_name
 	define_list(out, name, &list);
 }
 
-/* Defines the variables name, key, host and labels. They lack our key if this user cannot read its file. */
+/* Defines $name, $key, $host and $labels. Values derived from our key are omitted if it is unreadable. */
 static void define_identity(FILE *out, const struct paths *paths, const struct settings *settings)
 {
 	const char *name = settings->name;
@@ -313,7 +313,7 @@ enum exit_status script_run_driver(const struct cli *cli, const char *verb, cons
 		return fail_file(driver.text);
 	if (run_program(argv, input))
 		return EXIT_OK;
-	/* The driver has printed the reason, and the remedy if it knows one. */
+	/* The driver has already printed the cause and any suggested fix. */
 	return fail(geteuid() != 0 ? _("Run this command as root.") : "", _("relay operation \"%s\" failed"),
 	        verb);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Runs, or prints, the shell scripts in /usr/share/meshd ($MESHD_SHARE in tests). They get the configuration
- * as shell variables, which cli/scripts/lib.sh lists.
+ * Runs or prints the shell scripts in /usr/share/meshd ($MESHD_SHARE in tests). The configuration is passed
+ * in the shell variables listed in cli/scripts/lib.sh.
  *
- * A function that returns EXIT_FAILED has printed the error, or the script has.
+ * When a function returns EXIT_FAILED, the error has already been printed.
  */
 #pragma once
 
@@ -12,15 +12,15 @@
 #include "cli/cli.h"
 
 /*
- * Writes the self-contained script of `meshctl setup PART`: the variables, lib.sh, and setup/PART.sh. The
- * code is one compound command, so a shell runs nothing of a truncated script.
+ * Writes a self-contained script for `meshctl setup PART`: the variables, lib.sh and setup/PART.sh. The code
+ * is wrapped in braces, so a truncated script does not run at all.
  */
 enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part);
 
 /*
- * Runs the script `name` with at most 8 `arguments`, which end with NULL. First exports the configuration
- * variables to our own environment, unless `config` is NULL. Returns EXIT_OK if the script exits with 0.
+ * Runs the script `name` with a NULL-terminated list of up to 8 `arguments`. Unless `config` is NULL, first
+ * exports the configuration variables to our environment. Returns EXIT_OK if the script exits with 0.
  */
 enum exit_status script_run(
         const struct cli *cli, const struct config *config, const char *name, const char *const *arguments);
@@ -45,10 +45,10 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 pid_t script_attach(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, int *socket);
 
-/* Runs the relay's driver with this verb (doc/dev/new-mail-server.md), and `input` as its standard input. */
+/* Runs the relay driver's `verb` (doc/dev/new-mail-server.md) with `input` as standard input. */
 enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
 
-/* Like script_run_driver(), but returns the JSON result, for json_decref(); or NULL after an error. */
+/* Like script_run_driver(), but returns a new reference to the JSON result, or NULL on error. */
 json_t *script_query_driver(const struct cli *cli, const char *verb, const char *input);
 
 /*
@@ -58,5 +58,5 @@ json_t *script_query_driver(const struct cli *cli, const char *verb, const char 
  */
 bool run_program(const char *const *argv, const char *input);
 
-/* Like run_program(), but returns the exit status, or -1 if the program did not exit. */
+/* Like run_program(), but returns the exit status, or -1 if the program was killed or failed to start. */
 int run_for_status(const char *const *argv, const char *input);

@@ -28,10 +28,7 @@ static bool parse_age(const char *text, time_t now, time_t *out)
 	return false;
 }
 
-/*
- * Parses all of `text` by a strptime(3) format. Fields that the format lacks default to the date of `day`, at
- * 00:00:00 local time.
- */
+/* Parses all of `text` using a strptime(3) format. Missing fields default to local midnight on `day`. */
 static bool parse_time(const char *text, const char *format, time_t day, time_t *out)
 {
 	struct tm local;
@@ -46,7 +43,7 @@ static bool parse_time(const char *text, const char *format, time_t day, time_t 
 	local.tm_isdst = -1;
 	day_of_month = local.tm_mday;
 	*out = mktime(&local);
-	return local.tm_mday == day_of_month; /* mktime() moves 30 February into March */
+	return local.tm_mday == day_of_month; /* rejects dates such as February 30 */
 }
 
 bool since_parse(const char *text, time_t now, time_t *out)

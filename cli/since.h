@@ -8,7 +8,7 @@
 #include <time.h>
 
 /*
- * Parses an age ("90m", "2h", "3d") or a local time: "14:00" (its most recent occurrence), "2026-12-26", or
- * date and time with a blank or "T" between. Returns false for anything else.
+ * Parses an age ("90m", "2h", "3d") or a local time: "14:00" (its most recent occurrence), "2026-12-26", or a
+ * date and time separated by a space or "T". Returns false for anything else.
  */
 bool since_parse(const char *text, time_t now, time_t *out);

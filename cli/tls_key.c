@@ -9,7 +9,7 @@
 #include "store/paths.h"
 
 /*
- * Peers verify the key's hash, so the certificate must be valid at any date. This notAfter means "never
+ * Peers verify only the key's hash, so make the certificate valid at any date. This notAfter means "never
  * expires" (RFC 5280 4.1.2.5).
  */
 static const char valid_from[] = "20000101000000Z";

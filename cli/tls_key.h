@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Creates /etc/meshd/NET/tls.pem: this member's one TLS key, with a self-signed certificate. The ingress
- * presents it to relays, and a relay presents it to its friends' ingresses. They verify it against the pin
- * (the hash of the public key) in our card.
+ * Creates /etc/meshd/NET/tls.pem: the key and self-signed certificate for TLS between members. The ingress
+ * presents it to relays, and a relay presents it to its friends' ingresses. Peers verify it against the pin
+ * (public key hash) in our card.
  */
 #pragma once
 

@@ -11,8 +11,8 @@
 static const uint8_t managed_prefix[] = {0xfd, 0x42, 'm', 'e', 's', 'h', 0, 1}; /* fd42:6d65:7368:1::/64 */
 
 /*
- * Uses a hash of the key, not its first bytes: anybody could make up a key that begins like another member's,
- * and so get that member's address.
+ * Hashes the key instead of truncating it. Otherwise an attacker could take over a member's address by making
+ * up a key with the same prefix.
  */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE])
 {
@@ -166,10 +166,7 @@ bool vpn_check_peer(const struct cli *cli, const struct config *config, const st
 		report_other_vpn(cli, config, line);
 		return false;
 	}
-	/*
-	 * The VPN's file for a peer is named after its address, so a wrong address could overwrite another
-	 * friend's key.
-	 */
+	/* Peer files are named by VPN address, so a wrong address could overwrite another friend's key. */
 	if (is_derived && address_compare(&line->address, &derived) != 0) {
 		fail_as(ERROR_INVALID_VALUE, ask_again, _("the VPN address %s does not belong to this key"),
 		        address_text(&line->address).text);

@@ -12,7 +12,7 @@
 #include "cli/keyline.h"
 #include "store/vpn_config.h"
 
-/* Returns the address that the member with this key has in a managed VPN. */
+/* Derives a member's managed VPN address from its key. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 
 /* Tests whether meshd.conf has a managed VPN address but `init` was interrupted before creating the VPN. */
@@ -21,7 +21,7 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 /* Tests whether this machine can run a VPN of this kind, before there is a configuration. */
 enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind);
 
-/* Creates the managed VPN and starts it. Asks before it installs a package, unless `may_install`. */
+/* Creates and starts the managed VPN. Prompts before installing packages unless `may_install` is set. */
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);
 
@@ -31,12 +31,12 @@ enum exit_status vpn_install(const struct cli *cli, const struct config *config,
 /* Prepares a restored tinc network to run without root. Does nothing unless `init` created it. */
 enum exit_status vpn_confine(const struct cli *cli, const char *net);
 
-/* Prints this server's key line (SPEC 3.5), with the last two fields if the VPN is managed. */
+/* Prints this server's key line (SPEC 3.5), including HOSTS and VPN_KEY if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 
 /*
- * Checks that the member of `line` is in the same VPN as this server and, in a managed VPN, that its address
- * is the one derived from its key.
+ * Checks that the key line is for the same VPN as this server and, in a managed VPN, that its address matches
+ * its key.
  */
 bool vpn_check_peer(const struct cli *cli, const struct config *config, const struct keyline *line);
 

@@ -11,7 +11,7 @@
 
 #include "proto/util/assert.h"
 
-enum { RESPONSE_SIZE_MAX = 128 * 1024 * 1024 }; /* `members` lists the domains of up to 64 MiB of cards */
+enum { RESPONSE_SIZE_MAX = 128 * 1024 * 1024 }; /* a `members` response can cover 64 MiB of cards */
 
 /* Returns a connected socket, or -1 with errno set. */
 static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
@@ -38,7 +38,7 @@ static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
 	return -1;
 }
 
-/* Returns the request as a line to free(). */
+/* Encodes the request as one line of JSON, which the caller frees. */
 static char *encode_request(const char *command, unsigned count, char *const *arguments)
 {
 	json_t *list = json_array();
@@ -64,7 +64,7 @@ struct response_reader {
 	int error; /* errno of a failed read, or 0 */
 };
 
-/* Reads from the socket, as the callback of json_load_callback(). Fails after RESPONSE_SIZE_MAX bytes. */
+/* json_load_callback() callback that reads from the socket. Fails after RESPONSE_SIZE_MAX bytes. */
 static size_t read_response(void *buffer, size_t size, void *context)
 {
 	struct response_reader *reader = context;
@@ -105,6 +105,6 @@ json_t *control_socket_call(const struct paths *paths, unsigned timeout_s, const
 	char *line = encode_request(command, count, arguments);
 	json_t *response = exchange(fd, line);
 
-	free(line); /* keeps errno */
+	free(line); /* free() preserves errno */
 	return response;
 }

@@ -106,7 +106,7 @@ void event_history_add(struct event_history *history, json_t *event)
 	MEMORY(json_object_set_new(event, "number", json_integer(history->newest + 1)) == 0);
 	const char *line = remember(history, event);
 
-	/* Append even to a damaged file: if that fails, the more expensive rewrite would too. */
+	/* Try appending even to a damaged file, to skip the costly rewrite while writes are failing. */
 	if (directory < 0 || !append_line(directory, line))
 		history->is_file_damaged = true;
 	else if (++history->file_lines > 2 * EVENT_HISTORY_MAX || history->is_file_damaged)

@@ -19,14 +19,14 @@ enum { EVENT_HISTORY_MAX = 2048 }; /* events in memory; the file has up to twice
 
 /* A zeroed struct is an empty history with no file. */
 struct event_history {
-	json_t *lines;     /* events, serialized to save memory; oldest first; NULL: none */
-	json_int_t newest; /* sequence number of the latest event; 0: none */
+	json_t *lines;     /* events, oldest first, serialized to save memory; NULL if empty */
+	json_int_t newest; /* sequence number of the latest event, or 0 */
 	char directory[PATH_SIZE];
 	unsigned file_lines;
 	bool is_file_damaged; /* the file is missing an event or has a malformed line */
 };
 
-/* Loads the events of earlier runs from the file in `directory`. Skips what it cannot read. */
+/* Loads events from earlier runs from the file in `directory`, skipping malformed lines. */
 void event_history_open(struct event_history *history, const char *directory);
 
 /* Frees the events. */

@@ -20,7 +20,7 @@ enum {
 	READ_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK, /* a FIFO must not block us */
 };
 
-/* Turns `length` bytes, with space for one more, into a string. */
+/* Replaces embedded NULs, strips any byte order mark and terminates `text` (`length` + 1 bytes in size). */
 static void make_string(char *text, size_t length)
 {
 	size_t mark = strlen(BYTE_ORDER_MARK);

@@ -14,16 +14,16 @@ enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
 
 /* Owner and mode of a new file. */
 struct file_access {
-	uid_t owner; /* (uid_t)-1: the current user */
-	gid_t group; /* (gid_t)-1: the current group */
+	uid_t owner; /* (uid_t)-1 for the current user */
+	gid_t group; /* (gid_t)-1 for the current group */
 	mode_t mode;
 };
 
 #define FILE_ACCESS(permissions) ((struct file_access){(uid_t) - 1, (gid_t) - 1, (permissions)})
 
 /*
- * Returns the content as a string that the caller frees, or NULL (EFBIG above FILE_SIZE_MAX).
- * A leading byte order mark is dropped. NUL bytes become 0x01, so that they cannot hide the rest.
+ * Returns the contents as a string that the caller frees, or NULL (EFBIG above FILE_SIZE_MAX). A leading byte
+ * order mark is dropped. NUL bytes become 0x01, so that they cannot truncate the string.
  */
 char *file_read(const char *path);
 

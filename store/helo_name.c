@@ -9,7 +9,7 @@
 #include "store/file.h"
 #include "store/local_addresses.h"
 
-static const char file_name[] = "helo-name"; /* one line */
+static const char file_name[] = "helo-name"; /* contains the name on a single line */
 
 struct domain_name helo_name_load(const struct paths *paths)
 {
@@ -37,7 +37,7 @@ bool helo_name_save(const struct paths *paths, const char *name)
 	return is_saved;
 }
 
-/* Returns the public address; without one, the address from which this machine reaches the Internet. */
+/* Returns the public address, falling back to the default route's source address, then the VPN address. */
 static struct address own_address(const struct settings *settings)
 {
 	static const struct address remote = {.length = ADDRESS_V4_BYTES, .bytes = {198, 51, 100, 1}};

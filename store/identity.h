@@ -13,7 +13,7 @@
 
 #define IDENTITY_FILE "key"
 
-enum { IDENTITY_SECRET_SIZE = 64 }; /* libsodium's form: seed and public key */
+enum { IDENTITY_SECRET_SIZE = 64 }; /* libsodium secret key: seed plus public key */
 
 /*
  * Reads the key pair. `secret` may be NULL; otherwise the caller wipes it.

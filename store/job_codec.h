@@ -21,8 +21,8 @@ char *codec_encode_result(const struct job_result *result);
 bool codec_decode_request(struct bytes text, struct job_request *request);
 
 /*
- * Decodes the output of a job that succeeded into `result`, in which only `type` and `id` are set. The caller
- * calls job_result_fini().
+ * Decodes a successful job's output into `result`, which must have only `type` and `id` set. Always call
+ * job_result_fini().
  */
 void codec_decode_result(struct bytes text, struct job_result *result);
 

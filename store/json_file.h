@@ -16,8 +16,8 @@ json_t *json_file_read(const char *directory, const char *name);
 bool json_file_read_record(const char *directory, const char *name, const struct schema *schema, void *out);
 
 /*
- * Replaces the file atomically and durably. On a full disk it overwrites the old one instead, so that the
- * ingress can still report. On failure returns false and sets errno.
+ * Replaces the file atomically and durably. On a full disk, overwrites it in place instead, so that the
+ * ingress can still report its status. On failure, returns false and sets errno.
  */
 bool json_file_write_record(const char *directory, const char *name, const struct schema *schema,
         const void *record, mode_t mode);

@@ -10,7 +10,7 @@ struct lines lines_of(struct bytes text)
 	return (struct lines){.at = start, .end = start + text.length};
 }
 
-/* Returns the first `wanted` before `end`, or `end`. */
+/* Returns a pointer to the first `wanted` character, or `end` if not found. */
 static const char *find(const char *at, const char *end, char wanted)
 {
 	const char *found = memchr(at, wanted, (size_t)(end - at));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * A tokenizer for line-based text: the configuration files, key lines, the milter's table, and the input of
- * the scripts' tools. Pure; all results are views into the input.
+ * A tokenizer for line-based text such as the configuration files, key lines and the milter's table. No I/O;
+ * all results are views into the input.
  *
  * Spaces, tabs and carriage returns separate fields. There is no quoting.
  */
@@ -15,11 +15,11 @@ enum { LINE_FIELDS_MAX = 12 };
 struct lines {
 	const char *at;
 	const char *end;
-	unsigned number; /* of the line last returned, from 1 */
+	unsigned number; /* 1-based number of the line last returned */
 };
 
 struct line {
-	/* never empty; the last holds the remainder of a longer line */
+	/* Fields are never empty. If there are too many, the last one holds the rest of the line. */
 	struct bytes fields[LINE_FIELDS_MAX];
 	unsigned count;
 };
@@ -42,5 +42,5 @@ bool field_is(struct bytes field, const char *text);
 /* Parses a decimal number of at most `max`, without sign or leading zero. Leaves `out` alone on failure. */
 bool field_number(struct bytes field, uint64_t max, uint64_t *out);
 
-/* Parses exactly `size` bytes of hexadecimal digits, in either case. May change `out` on failure. */
+/* Decodes hex digits (upper or lower case) into exactly `size` bytes. May change `out` on failure. */
 bool field_hex(struct bytes field, uint8_t *out, size_t size);

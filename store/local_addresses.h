@@ -20,5 +20,5 @@ struct address local_public_address(const struct settings *settings, unsigned le
 /* Returns true if `address` is local or is on a bridge for local containers or virtual machines. */
 bool local_is_own_host(const struct address *address);
 
-/* Converts a struct sockaddr, which may be NULL. Returns length 0 for another family. */
+/* Converts a struct sockaddr. The result has length 0 if it is NULL or neither IPv4 nor IPv6. */
 struct address local_address_of(const void *sockaddr);

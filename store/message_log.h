@@ -14,8 +14,8 @@
  * Outcomes for outbound mail. In these records, `relay` is the exit that replied ("" if none), `client` is
  * the mail server and `reply` is the exit's reply.
  */
-#define MESSAGE_SENT "sent"                 /* the exit has queued it */
-#define MESSAGE_SEND_BOUNCED "send-bounced" /* the exit returned it later; `reply` is from the bounce */
+#define MESSAGE_SENT "sent"                 /* the exit queued the message */
+#define MESSAGE_SEND_BOUNCED "send-bounced" /* the exit bounced it later; `reply` is from the bounce */
 #define MESSAGE_SEND_DEFERRED "send-deferred"
 #define MESSAGE_SEND_REFUSED "send-refused"
 #define MESSAGE_REWRITTEN "rewritten" /* `cause` when `sender` was replaced with postmaster */

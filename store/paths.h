@@ -17,12 +17,12 @@
 enum {
 	NET_NAME_MAX = 32,
 	PREFIX_SIZE = 128,
-	PATH_SIZE = 256, /* a prefix, "/var/lib/meshd/", a net name and a subdirectory */
+	PATH_SIZE = 256, /* fits the prefix, "/var/lib/meshd/", the network name and a subdirectory */
 };
 
 struct paths {
 	char prefix[PREFIX_SIZE];   /* --prefix, prepended to every path; "" except in tests */
-	char net[NET_NAME_MAX + 1]; /* name of the instance */
+	char net[NET_NAME_MAX + 1]; /* the network name */
 	char etc[PATH_SIZE];        /* /etc/meshd/NET: configuration and key; only root writes here */
 	char var[PATH_SIZE];        /* /var/lib/meshd/NET: state and lookup tables; meshd writes here */
 	char ingress[PATH_SIZE]; /* /var/lib/meshd-ingress/NET: quarantine, log and counters of the ingress */
@@ -36,7 +36,7 @@ struct path {
 	char text[2 * PATH_SIZE];
 };
 
-/* Returns true if `net` is 1 to NET_NAME_MAX characters of a-z, 0-9, "_" and, except at its start, "-". */
+/* Returns true if `net` is 1 to NET_NAME_MAX characters from [a-z0-9_-] and does not start with "-". */
 bool net_name_is_valid(const char *net);
 
 /* Fills in all paths. `prefix` and `net` are copied, and may point into `paths`. */

@@ -24,7 +24,7 @@ struct process {
 	uv_timer_t timer; /* the time limit, or the delay before a failed start is reported */
 	unsigned open_handles;
 	bool leads_group;          /* the child leads its own process group, whose id is `pid` */
-	int files[STANDARD_FILES]; /* memfds for stdin, stdout and stderr; -1: inherited */
+	int files[STANDARD_FILES]; /* memfds for stdin, stdout and stderr; -1 if inherited */
 	char name[128];            /* argv[0], for messages */
 	struct process_result result;
 	process_done_fn *done;
@@ -68,7 +68,7 @@ static bool read_output(int file, struct process_result *result)
 	return is_readable;
 }
 
-/* Sets the message to the first line that is not blank in a captured file. Returns false if there is none. */
+/* Copies the first non-blank line of captured output to result->message. Returns false if there is none. */
 static bool quote_first_line(int file, struct process_result *result)
 {
 	char text[sizeof result->message] = "";
@@ -98,11 +98,11 @@ static void finish(struct process *process)
 	        !quote_first_line(process->files[STDOUT_FILENO], result))
 		snprintf(result->message, sizeof result->message, "%s: exit status %d", process->name,
 		        result->exit_status);
-	process_abandon(process); /* the memory stays until the loop has closed the handles */
+	process_abandon(process); /* `process` stays valid until the loop closes its handles */
 	process->done(process->context, result);
 }
 
-/* Handles SIGCHLD, which may be for any child. If this process has exited, reports its result. */
+/* Handles SIGCHLD, which may be for any child. If the child being watched has exited, reports its result. */
 static void on_child_signal(uv_signal_t *handle, int number)
 {
 	struct process *process = handle->data;
@@ -134,7 +134,7 @@ static void on_start_failed(uv_timer_t *timer)
 	finish(timer->data);
 }
 
-/* Creates the files in memory and writes the input. Returns 0 or a libuv error. */
+/* Creates memfds for the child's standard streams and writes its input. Returns 0 or a libuv error. */
 static int create_files(struct process *process, const struct process_options *options)
 {
 	const struct bytes *input = &options->input;

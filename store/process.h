@@ -14,12 +14,12 @@
 
 #include "proto/util/bytes.h"
 
-enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* bytes; more output is PROCESS_FAILED, never truncated */
+enum { PROCESS_OUTPUT_MAX = 256 * 1024 * 1024 }; /* bytes; exceeding it gives PROCESS_FAILED */
 
 struct process_options {
 	const char *const *argv;        /* ends with NULL; argv[0] is searched in PATH if it has no slash */
-	const char *file;               /* the program, if it is not argv[0]; else NULL */
-	const char *const *environment; /* NULL-terminated "NAME=VALUE" list; NULL: inherit */
+	const char *file;               /* program to run, or NULL for argv[0] */
+	const char *const *environment; /* NULL-terminated "NAME=VALUE" list; NULL to inherit */
 	struct bytes input;             /* stdin; if `data` is NULL, empty (inherited if `is_interactive`) */
 
 	/* The child shares our standard output and error and our process group, so nothing is captured. */
@@ -31,13 +31,13 @@ struct process_options {
 	 */
 	bool shares_group;
 
-	unsigned timeout_ms; /* kill the child after this long; 0: never */
+	unsigned timeout_ms; /* kill the child after this long; 0 for no limit */
 };
 
 enum process_outcome {
-	PROCESS_EXITED,    /* with `exit_status` */
-	PROCESS_FAILED,    /* it was killed by a signal, or its output cannot be read */
-	PROCESS_TIMED_OUT, /* we killed it */
+	PROCESS_EXITED,    /* exited normally; see `exit_status` */
+	PROCESS_FAILED,    /* killed by a signal, or its output is unreadable or too large */
+	PROCESS_TIMED_OUT, /* killed after `timeout_ms` */
 	PROCESS_NOT_STARTED,
 };
 

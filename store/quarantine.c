@@ -16,7 +16,7 @@
 #include "store/file.h"
 #include "store/lines.h"
 
-#define RECORD_TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999, so that no age overflows */
+#define RECORD_TIME_MAX_S INT64_C(253402300799) /* end of year 9999; prevents overflow in ages */
 
 enum { HEADER_SCANNED_MAX = 65536 };
 
@@ -156,7 +156,7 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 	return is_written;
 }
 
-/* Writes the envelope first: content left without one by a crash would never be counted or expired. */
+/* Writes the envelope first: a message left without one after a crash would never be counted or expired. */
 bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope)
 {

@@ -27,7 +27,7 @@ struct quarantine_summary {
 	struct summary_entry {
 		char id[QUARANTINE_ID_SIZE], sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
 		char subject[SUBJECT_SIZE];
-	} entries[QUARANTINE_SUMMARY_MAX]; /* the newest first */
+	} entries[QUARANTINE_SUMMARY_MAX]; /* newest first */
 	unsigned count;
 };
 
@@ -38,11 +38,11 @@ struct message_record {
 	char id[QUARANTINE_ID_SIZE];
 	int64_t time_s;                                           /* Unix time */
 	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES]; /* the key is "" for the local relay */
-	struct address client; /* the client that the server saw, or would have seen; length 0: none */
+	struct address client; /* original client's address; length 0 if unknown */
 	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
 	uint64_t size;               /* in bytes */
 	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */
-	char reply[REASON_SIZE];     /* from the mail server */
+	char reply[REASON_SIZE];     /* the mail server's SMTP reply */
 };
 
 /* Decoded strings may contain control characters. */
@@ -54,7 +54,7 @@ struct quarantine_envelope {
 	unsigned count;
 };
 
-/* Writes a new id for a message that arrives at `time_s`. */
+/* Generates an ID for a message that arrived at `time_s`. */
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
 
 /* Returns true if `text` is a well-formed ID and therefore safe as a file name. */

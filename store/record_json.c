@@ -56,7 +56,7 @@ static void write_text(struct buffer *out, const char *text)
 		buffer_append_texts(out, "null");
 }
 
-/* Writes the value of a FIELD_STRING or FIELD_TEXT. Free text is escaped without loss, if it is UTF-8. */
+/* Writes a FIELD_STRING or FIELD_TEXT value. Free text is escaped losslessly if it is valid UTF-8. */
 static void write_text_field(struct buffer *out, const struct field *field, const char *text)
 {
 	json_t *value = field->is_free_text ? json_string(text) : NULL;

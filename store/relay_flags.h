@@ -13,8 +13,8 @@
 #define FLAG_HIGH_PORT "high-port"   /* the operator's server uses a port that any local user can bind */
 #define FLAG_MAIL_LOOPS "mail-loops" /* the operator's Postfix would bounce its mail for friends */
 
-#define FLAG_CERTIFICATE_UNUSABLE "certificate-unusable" /* see the `certificate` setting */
-#define FLAG_CERTIFICATE_EXPIRING "certificate-expiring" /* or already expired */
+#define FLAG_CERTIFICATE_UNUSABLE "certificate-unusable" /* the `certificate` files cannot be loaded */
+#define FLAG_CERTIFICATE_EXPIRING "certificate-expiring" /* the certificate expired or soon will */
 #define FLAG_RENEWAL_OVERDUE "renewal-overdue"           /* `meshctl setup certificate` keeps failing */
 
 /* Returns true if the flag file exists. */

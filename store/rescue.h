@@ -27,13 +27,13 @@ enum rescue_report_kind {
 	/* Fatal: the rescue server exits after sending any of these. */
 	RESCUE_NO_KEY,  /* the configuration or the TLS key cannot be read */
 	RESCUE_RUNNING, /* another rescue server holds the lock */
-	RESCUE_FAILED,  /* with `error` */
+	RESCUE_FAILED,  /* any other failure; see `error` */
 	RESCUE_REPORT_KINDS
 };
 
 struct rescue_report {
 	enum rescue_report_kind kind;
-	int error; /* an errno */
+	int error; /* errno for RESCUE_FAILED */
 	struct rescue_copy copy;
 };
 
@@ -43,16 +43,16 @@ bool rescue_receive_digests(int socket, struct rescue_server *rescue_server);
 bool rescue_send_report(int socket, const struct rescue_report *report);
 
 /*
- * Replaces anything but printable ASCII in addresses with "?". The caller frees `report->copy.content`, which
- * is NULL on failure.
+ * Receives one report, replacing anything but printable ASCII in addresses with "?". The caller frees
+ * `report->copy.content`, which is NULL on failure.
  */
 bool rescue_receive_report(int socket, struct rescue_report *report);
 
 /*
- * Acquires the lock until this process exits. `group` is the ingress group. Returns false and sets errno on
- * failure (EAGAIN if already locked).
+ * Takes the rescue lock and holds it until this process exits. `group` is the ingress group. Returns false
+ * and sets errno on failure (EAGAIN if already locked).
  */
 bool rescue_lock_take(const struct paths *paths, gid_t group);
 
-/* Returns true while another process has the lock. */
+/* Returns true if another process holds the rescue lock. */
 bool rescue_lock_is_taken(const struct paths *paths);

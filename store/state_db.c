@@ -17,7 +17,7 @@ enum { FILE_MODE = 0600, FLAGS = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOMETASYNC };
 struct change {
 	char name[STATE_DB_NAME_MAX + 1];
 	uint8_t *data;
-	size_t length; /* 0: delete the entry */
+	size_t length; /* 0 deletes the entry */
 };
 
 struct state_db {

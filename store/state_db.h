@@ -18,7 +18,7 @@ enum { STATE_DB_NAME_MAX = 255 };
 
 struct state_db;
 
-/* Receives one entry of state_db_read(). */
+/* Callback that state_db_read() invokes for each entry. */
 typedef void state_db_visitor(void *context, const char *name, struct bytes value);
 
 /* Returns an empty DB, never NULL. The first flush that has changes replaces the file at `path`. */

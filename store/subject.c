@@ -108,7 +108,7 @@ static void decode_field(const char *text, struct buffer *out)
 static size_t visible_length(struct bytes text)
 {
 	static const uint32_t least[] = {
-	        [2] = 0xa0, [3] = 0x800, [4] = 0x10000}; /* no C1, nothing overlong */
+	        [2] = 0xa0, [3] = 0x800, [4] = 0x10000}; /* excludes C1 controls and overlong forms */
 	uint8_t first = text.data[0];
 	size_t length = 2U + (first >= 0xe0) + (first >= 0xf0);
 	uint32_t code = first & (0x7fU >> length);

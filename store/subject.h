@@ -9,7 +9,7 @@
 
 #include "proto/util/bytes.h"
 
-enum { SUBJECT_SIZE = 160 }; /* with the NUL */
+enum { SUBJECT_SIZE = 160 }; /* including the NUL */
 
 /*
  * Finds the Subject in `start`, the beginning of a message with LF line ends; "" if there is none. The result

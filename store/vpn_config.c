@@ -57,7 +57,7 @@ enum vpn_kind vpn_config_kind(const struct paths *paths)
 	return is_managed ? VPN_TINC : VPN_UNMANAGED;
 }
 
-/* Decodes the base64 at the start of `text`, which may be NULL, if it is a key of this kind. */
+/* Decodes a base64 key from `text` (may be NULL). The result has length 0 unless the key suits `kind`. */
 static struct vpn_key decode_key(const char *text, enum vpn_kind kind)
 {
 	struct vpn_key key = {.length = 0};

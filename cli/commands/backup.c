@@ -29,7 +29,7 @@
 static const struct location {
 	const char *directory; /* without the leading slash */
 	const char *suffix;
-	const char *unit; /* NULL: none */
+	const char *unit; /* NULL if there is no unit to start */
 } locations[] = {
         {"etc/tinc", "", "tinc@"},
         {"etc/wireguard", ".d", NULL},
@@ -79,7 +79,7 @@ static void print_instructions(const char *archive, bool has_vpn)
 	        archive);
 }
 
-/* Waits until the next program, which may be asking for a passphrase, has read our output or has exited. */
+/* Waits until the pipe's reader, which may be prompting for a passphrase, drains the pipe or exits. */
 static void wait_for_reader(void)
 {
 	enum { INTERVAL_MS = 100 };
@@ -148,7 +148,7 @@ static bool pack(const struct paths *paths, struct process_result *result, bool 
 	return process_run(&(struct process_options){.argv = tar, .shares_group = true}, result);
 }
 
-/* Checks the live key and configuration, so that an error names the file to fix. */
+/* Checks the installed key and configuration, so that any error points to the file to fix. */
 static bool check_member(const struct cli *cli)
 {
 	struct config config;
@@ -213,8 +213,8 @@ static bool start_unit(const struct location *location, const char *net)
 
 /* One entry of locations[] that is being restored. */
 struct extraction {
-	struct path name;    /* in the archive */
-	struct path target;  /* its final path */
+	struct path name;    /* path within the archive */
+	struct path target;  /* path to restore it to */
 	struct path staging; /* a private directory beside the target */
 };
 
@@ -259,8 +259,9 @@ static bool move_into_place(const struct extraction *entries, unsigned count)
 }
 
 /*
- * Extracts all entries, or none. `restore` never replaces existing files, so an entry gets its real name only
- * when it is complete: a second run would keep a key that a full disk or a power failure had truncated.
+ * Extracts all entries, or none. Each is renamed into place only when complete. Otherwise a full disk or
+ * power failure could leave a truncated key, which a retry would keep because `restore` never overwrites
+ * files.
  */
 static bool extract(const struct extraction *entries, unsigned count, struct bytes archive)
 {
@@ -279,7 +280,7 @@ static bool extract(const struct extraction *entries, unsigned count, struct byt
 	return is_done;
 }
 
-/* Reports a broken symbolic link, for nftw(). Backups of version 1 contain links instead of their targets. */
+/* nftw() callback that reports broken symbolic links. Version 1.x archived links, not their targets. */
 static int report_broken_link(const char *path, const struct stat *status, int type, struct FTW *position)
 {
 	(void)status;
@@ -370,7 +371,7 @@ static void print_contents(const struct backup_file *backup)
 	              "eventually bounces.\n"));
 }
 
-/* Makes the terminal our input, even if the backup came through a pipe. Returns false if there is none. */
+/* Reconnects standard input to the terminal if the backup was piped in. Returns false without a terminal. */
 static bool attach_terminal(const struct cli *cli)
 {
 	if (isatty(STDIN_FILENO))

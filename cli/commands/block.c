@@ -33,8 +33,8 @@ static unsigned find_blocked(const struct settings *settings, const char *word, 
 }
 
 /*
- * Resolves the command's argument to a member's key and name, or prints the error. A friend or a full KEY is
- * resolved from the configuration files, so that `block` works while meshd is down. For others it asks meshd.
+ * Resolves the command's argument to a member's key and name, or prints an error. Friends and full keys are
+ * resolved from the configuration, so that `block` works while meshd is down. Other members require meshd.
  */
 static bool resolve_member(const struct cli *cli, const struct config *config, uint8_t key[KEY_SIZE],
         char name[MEMBER_NAME_BYTES])

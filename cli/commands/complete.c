@@ -14,7 +14,7 @@
 struct completion {
 	const struct cli *cli;
 	const char *start; /* the partial word being completed */
-	const char *net;   /* NULL: not given */
+	const char *net;   /* value of --net, or NULL */
 	const char *operands[2];
 	/* number of earlier words that are not options; `operands` has the first two */
 	unsigned operand_count;

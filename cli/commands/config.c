@@ -29,7 +29,7 @@ static bool check_setting(const char *name)
 	return false;
 }
 
-/* Returns [{"setting", "value"}] for the lines of `conf` with this setting, or for all if it is NULL. */
+/* Returns a new array of {"setting", "value"} for each `setting` line in `conf` (all lines if NULL). */
 static json_t *find_lines(const char *conf, const char *setting)
 {
 	struct lines lines = lines_of(text_bytes(conf));
@@ -248,7 +248,7 @@ static unsigned queue_lifetime_of(const struct edit *edit)
 	return days;
 }
 
-/* Warns and asks if the edit lowers the queue lifetime from `old_days`. Returns true to go ahead. */
+/* Prompts if the edit lowers the queue lifetime below `old_days`. Returns true to proceed. */
 static bool confirm_lifetime(const struct edit *edit, unsigned old_days)
 {
 	unsigned days = queue_lifetime_of(edit);
@@ -286,7 +286,7 @@ static enum exit_status apply(struct cli *cli, change_fn *change)
 		json_decref(old);
 	}
 	edit_fini(&edit);
-	/* Mail could expire, or be released, before the relay's timer applies the change. */
+	/* Apply a new lifetime now, or mail could expire before the periodic relay-config run. */
 	if (status == EXIT_OK && strcmp(cli->argv[0], "queue_lifetime") == 0)
 		status = command_relay_config(cli);
 	return status;

@@ -35,7 +35,7 @@ static bool fail_routed(const char *domain)
 	return false;
 }
 
-/* Changes the line of one domain in memory. Returns false after printing an error. */
+/* Edits a domain's line in memory. Returns false after printing an error. */
 typedef bool change_fn(struct edit *edit, const char *domain);
 
 /* Applies `change` to the first `count` arguments, which are domains. Saves nothing if one of them fails. */
@@ -55,7 +55,7 @@ static enum exit_status apply(const struct cli *cli, unsigned count, change_fn *
 
 /* --- domain --- */
 
-/* Returns the friend that the MX records identify (SPEC 8.3), or NULL. They are sorted by preference. */
+/* Returns the friend that the MX records (sorted by preference) point to, or NULL (SPEC 8.3). */
 static const struct friend *find_owner(const struct settings *settings, const struct mx_answer *answer)
 {
 	uint8_t key16[KEY16_SIZE];
@@ -122,7 +122,7 @@ static bool check_owners(const struct cli *cli, const struct config *config)
 	return is_good;
 }
 
-/* Returns false after printing an error, if an argument is a friend's domain. */
+/* Prints an error and returns false if any argument is a friend's domain. */
 static bool may_claim(const struct cli *cli)
 {
 	struct edit edit;

@@ -32,7 +32,7 @@ void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], stru
 		const json_t *route = json_array_get(routes, i);
 		const char *domain = field_text(route, "domain");
 
-		/* The domains may go to a script that root runs, and root does not trust meshd. */
+		/* Validate the domain: meshd is untrusted, and the list may go to a root script. */
 		if (has_key(field_object(route, "member"), key) &&
 		        domain_check(domain, strlen(domain)) == RESULT_OK)
 			domain_list_add(out, text_bytes(domain));
@@ -50,8 +50,8 @@ static bool is_listed(const struct domain_list *list, const char *domain)
 }
 
 /*
- * Counts the messages of a queue entry other than canaries (our test messages). A message that the entry
- * counts but does not list is taken as real mail.
+ * Counts the messages in a queue summary entry, excluding canaries (our test messages). Messages that are
+ * counted but not listed individually are assumed to be real mail.
  */
 static long long count_real_mail(const json_t *entry)
 {
@@ -239,14 +239,14 @@ static struct friend_line former_friend_line(const struct former_friend *former)
 	return friend_line_of(&former->friend, flags);
 }
 
-/* Deletes the link and the line of a former friend. The caller saves the files. */
+/* Deletes a former friend's VPN link and its entry in `friends`. The caller saves the files. */
 static enum exit_status purge_former_friend(struct edit *edit, const struct former_friend *former)
 {
 	edit_line(edit, FILE_FRIENDS, 1, key_text(former->friend.key).text, NULL);
 	return vpn_remove_peer(edit->cli, &edit->config, former->friend.key);
 }
 
-/* Purges former friends past the grace period. The VPN monitor drops their links but cannot edit the file. */
+/* Purges former friends whose delivery window has ended. The VPN monitor only drops their links. */
 static enum exit_status purge_expired_friends(struct edit *edit)
 {
 	const struct settings *settings = &edit->config.settings;
@@ -314,7 +314,7 @@ static enum exit_status forward(
 
 	if (domains->count == 0)
 		return fail_as(ERROR_NOT_FOUND, "meshctl queue", _("meshd has no route to %s"), name);
-	/* An MTA that finds its own address in an MX record skips all hosts with the same preference. */
+	/* An MTA that finds itself among the MX hosts skips all hosts with the same preference. */
 	if (static_mx_points_here(edit->cli, &edit->config, domains, MX_HOSTS_ALL))
 		return fail(
 		        _("Ask the domain's owner to remove this server's address from DNS, then try again."),

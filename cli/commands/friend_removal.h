@@ -12,11 +12,11 @@ struct dependents {
 	bool is_known;             /* false if meshd did not respond */
 	json_t *friend_removal;    /* meshd's report on removing the friend, or NULL */
 	struct domain_list routed; /* the friend's domains that we relay */
-	long long queued_here;     /* messages for the friend, excluding canaries */
+	long long queued_here;     /* messages in our queue for the friend, excluding canaries */
 	long long queued_there;    /* messages for us at the friend's relay */
 };
 
-/* Adds the domains that meshd routes to `key`. Adds none if it does not answer. */
+/* Adds the domains routed to the member `key` to `out`. Adds nothing if meshd does not respond. */
 void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out);
 
 /* Queries meshd. Call this before editing the configuration. Free the result with dependents_fini(). */
@@ -27,13 +27,13 @@ void dependents_fini(struct dependents *dependents);
 void dependents_print_local_impact(const struct dependents *dependents, const char *name);
 
 /*
- * Removes the friend's static routes and its queue quota, and replaces its line in `friends` by `line`, or
- * deletes it if that is NULL. Saves the files, and prints which routes and quota were removed.
+ * Removes the friend's static routes and queue quota. Replaces its entry in `friends` with `line`, or deletes
+ * the entry if `line` is NULL. Saves the files and prints what was removed.
  */
 enum exit_status friend_removal_save(struct edit *edit, const struct friend *friend, const char *line);
 
-/* Tests whether the link to this former friend is no longer needed. Works even if meshd is down. */
+/* Tests whether the VPN link to this former friend is no longer needed. Works even if meshd is down. */
 bool friend_removal_is_over(const struct cli *cli, const struct former_friend *former);
 
-/* Reminds the operator of SPF if `friend` is an exit in `settings`, which predate its removal. */
+/* If `friend` was one of our exits, prints a reminder to update SPF. `settings` must predate the removal. */
 void print_exit_removal(const struct settings *settings, const struct friend *friend);

@@ -22,7 +22,7 @@
 #include "cli/vpn.h"
 #include "store/local_addresses.h"
 
-/* A pasted key line may be wrapped into several lines, so input ends only at a pause this long. */
+/* A pasted key line may span several lines, so keep reading until input pauses for this long. */
 enum { PASTE_PAUSE_MS = 300 };
 
 /* --- Adding by key line --- */
@@ -77,7 +77,7 @@ static bool read_key_line(const struct cli *cli, struct keyline *line)
 
 /* --- Adding by member name --- */
 
-/* Builds the key line that `meshctl key` would print at that member. Fails if its card isn't known. */
+/* Rebuilds the member's key line from its card. Prints an error if meshd doesn't have the card yet. */
 static bool key_line_of_member(const json_t *member, struct keyline *line)
 {
 	const char *public4 = field_text(member, "public4"), *public6 = field_text(member, "public6");
@@ -111,7 +111,7 @@ static bool is_routed_through_vpn(const struct address *peer, const struct addre
 	return address_compare(&source, own) == 0;
 }
 
-/* Shows the key, because any member can choose any name. On a terminal, asks whether to go on. */
+/* Shows the key, because any member can choose any name. On a terminal, asks for confirmation. */
 static bool confirm_key(const struct keyline *line)
 {
 	print(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,

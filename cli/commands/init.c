@@ -25,18 +25,18 @@
 #include "store/identity.h"
 
 #define DEFAULT_NET "mesh"
-#define KEYS_GROUP "meshd-keys"       /* may read the key */
+#define KEYS_GROUP "meshd-keys"       /* may read the identity key */
 #define INGRESS_GROUP "meshd-ingress" /* may read the TLS key */
 
 enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
 
 enum question_id { ASK_NAME, ASK_VPN_ADDRESS, ASK_PUBLIC_ADDRESS, ASK_POOL, QUESTION_COUNT };
 
-/* The settings that init asks for. Any other can be given as an option, such as --mta exim. */
+/* The settings that init prompts for. Others can be given as options, such as --mta exim. */
 static const struct question {
 	const char *setting;
-	const char *prompt;  /* NULL: it comes only from an option or a key line */
-	const char *comment; /* for the line in meshd.conf; NULL: none */
+	const char *prompt;  /* NULL if it can only be set by an option or a key line */
+	const char *comment; /* trailing comment to write in meshd.conf, or NULL */
 	bool is_required;
 } questions[QUESTION_COUNT] = {
         [ASK_NAME] = {"name", N_("Name of this server, as your friends will see it"), NULL, true},
@@ -61,7 +61,7 @@ struct answers {
 
 /* --- Options and questions --- */
 
-/* Returns the VPN that an answer for vpn_address asks to create, or VPN_UNMANAGED. */
+/* Maps the answer "tinc" or "wireguard" to the VPN type to create. Anything else is VPN_UNMANAGED. */
 static enum vpn_kind vpn_kind_of(const char *answer)
 {
 	for (enum vpn_kind kind = VPN_TINC; kind < VPN_KINDS; kind++) {
@@ -179,12 +179,12 @@ static void build_option_table(struct option_table *table)
 }
 
 /*
- * Works like getopt_long(), but returns '?' for an abbreviation: a script must not break when a setting is
- * added. Points `*word` to the argument that it has read.
+ * Like getopt_long(), but returns '?' for abbreviated options, so that adding a setting cannot break a
+ * script. Sets `*word` to the argument just read.
  */
 static int next_option(const struct cli *cli, const struct option_table *table, const char **word)
 {
-	char **argv = cli->argv - 1; /* from the command's name, as getopt_long() expects */
+	char **argv = cli->argv - 1; /* getopt_long() expects the command name in argv[0] */
 	int row = -1;
 
 	*word = argv[optind > 0 ? optind : 1];
@@ -261,7 +261,7 @@ static bool check_answer(const struct settings *given, enum question_id id, cons
 	return true;
 }
 
-/* Asks until the answer is acceptable; an empty one takes the default. Returns false at end of input. */
+/* Prompts until the answer is valid; an empty answer selects the default. Returns false at end of input. */
 static bool ask(struct answers *answers, const struct settings *given, enum question_id id)
 {
 	char *value = answers->values[id];
@@ -293,7 +293,7 @@ static void detect_name(const struct cli *cli, struct answers *answers)
 		snprintf(name, VALUE_SIZE, "%.*s2", MEMBER_NAME_MAX - 1, answers->inviter.name);
 }
 
-/* Writes the default for a question, if there is one. `given` has the settings of the other options. */
+/* Stores the autodetected default for a question, if any. `given` holds the command-line settings. */
 static void detect(
         const struct cli *cli, const struct settings *given, enum question_id id, struct answers *answers)
 {
@@ -344,7 +344,7 @@ static enum vpn_kind wanted_vpn(const struct answers *answers)
 	return vpn_kind_of(answers->values[ASK_VPN_ADDRESS]);
 }
 
-/* Returns the text of meshd.conf, which the caller frees. In a managed VPN, `key` decides the address. */
+/* Returns the text of meshd.conf; the caller frees it. A managed VPN address is derived from `key`. */
 static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SIZE])
 {
 	struct address managed = vpn_address_of(key);
@@ -409,7 +409,7 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	return EXIT_OK;
 }
 
-/* Works like `mkdir -p`. Ignores errors: the caller notices them when it opens the directory. */
+/* Like `mkdir -p`. Errors are ignored because they surface when the caller opens the directory. */
 static void make_directories(const char *directory)
 {
 	struct path path = path_join(directory, "");
@@ -421,7 +421,7 @@ static void make_directories(const char *directory)
 	}
 }
 
-/* Returns the group to give a new file, or (gid_t)-1 in a test that has no such group or is not root. */
+/* Looks up a group for chown(). Returns (gid_t)-1 if it is missing or we are not root, as in tests. */
 static gid_t group_id(const char *name)
 {
 	const struct group *group = getgrnam(name);
@@ -446,7 +446,7 @@ static enum exit_status write_keys_and_config(
 	return status;
 }
 
-/* Creates what is missing in /etc/meshd/NET. */
+/* Creates any missing files in /etc/meshd/NET. */
 static enum exit_status create_files(const struct cli *cli, const struct answers *answers)
 {
 	enum vpn_kind kind = wanted_vpn(answers);
@@ -584,7 +584,7 @@ static bool member_exists(const struct cli *cli)
 	       access(path_join(cli->paths.etc, IDENTITY_FILE).text, F_OK) == 0;
 }
 
-/* Returns true if an earlier init was interrupted after writing the files, and before creating the VPN. */
+/* Returns true if an earlier init was interrupted after writing the files but before creating the VPN. */
 static bool was_interrupted(const struct cli *cli)
 {
 	struct config config;

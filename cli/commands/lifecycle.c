@@ -18,8 +18,8 @@
 #include "store/job_codec.h"
 
 /*
- * Wait before the VPN is stopped, so that friends learn of the drain: meshd signs the beacon that announces
- * it within two seconds.
+ * How long to wait before stopping the VPN, so that friends learn that we are draining. meshd announces this
+ * in a beacon within two seconds.
  */
 enum { DRAIN_ANNOUNCE_S = 3 };
 
@@ -225,7 +225,7 @@ static bool is_in_a_static_mx(const struct cli *cli, const struct config *config
 	return is_listed;
 }
 
-/* Turns relaying off and prints the steps that are still to be done. Can be repeated at any time. */
+/* Turns relaying off and prints the remaining steps. Safe to run repeatedly. */
 enum exit_status command_leave(struct cli *cli)
 {
 	struct edit edit;

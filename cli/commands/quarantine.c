@@ -44,7 +44,7 @@ enum exit_status become_ingress_user(const struct cli *cli)
 struct listing {
 	const struct paths *paths;
 	unsigned count;
-	json_t *entries; /* with --json */
+	json_t *entries; /* only used with --json */
 };
 
 static const char *reason_of(const struct message_record *record)
@@ -234,7 +234,7 @@ typedef enum exit_status action_fn(const struct cli *cli, const char *id);
 struct search {
 	const char *part;
 	unsigned match_count;
-	char id[QUARANTINE_ID_SIZE]; /* of the last match */
+	char id[QUARANTINE_ID_SIZE]; /* full ID of the last matching message */
 };
 
 static void match_entry(void *context, struct quarantine_envelope envelope, bool has_content)

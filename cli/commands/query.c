@@ -49,7 +49,7 @@ enum exit_status query_fetch(
 	if (status == EXIT_NO_DAEMON)
 		return client_fail();
 	if (status == EXIT_OK) {
-		/* Facts suggest commands for root to run, so never accept them from meshd. */
+		/* Facts (facts.h) contain commands for root to run, so never accept them from meshd. */
 		json_object_del(*view, "facts");
 		return EXIT_OK;
 	}
@@ -65,7 +65,7 @@ enum exit_status query_fetch(
 	return EXIT_FAILED;
 }
 
-/* Sends `command` with the arguments as they are and prints the answer. */
+/* Sends `command` to meshd with the command-line arguments and prints the response. */
 static enum exit_status query(const struct cli *cli, const char *command, render_fn *render)
 {
 	json_t *view;
@@ -167,8 +167,8 @@ enum exit_status command_spf_line(struct cli *cli)
 }
 
 /*
- * Translates the argument, a reason in a job's output as `jq -r` prints it, into the operator's language. The
- * shell scripts call this command.
+ * Prints a job's failure reason in the operator's language, for the shell scripts. The argument is a JSON
+ * failure object, or plain text that is printed unchanged.
  */
 enum exit_status command_explain(struct cli *cli)
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Helpers for the commands that ask meshd and print its answer.
+ * Helpers for commands that query meshd and print the response.
  */
 #pragma once
 
 #include "cli/cli.h"
 #include "cli/render/render.h"
 
-/* Calls meshd. Returns EXIT_OK with a new reference in `*view`; otherwise it has reported the failure. */
+/* Queries meshd. Returns EXIT_OK with a new reference to the response in `*view`, or prints an error. */
 enum exit_status query_fetch(
         const struct cli *cli, const char *command, unsigned count, char *const *arguments, json_t **view);
 

@@ -16,7 +16,7 @@
 #include "proto/util/assert.h"
 #include "store/job_codec.h"
 
-/* Adds the domains that are routed to the former friend `name`. Returns false if there is none. */
+/* Adds the domains routed to the former friend `name`. Returns false if there is no such friend. */
 static bool add_former_domains(const struct cli *cli, const char *name, struct domain_list *out)
 {
 	struct config config;
@@ -53,7 +53,7 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 		const char *domain = field_text(route, "domain");
 		const char *owner = field_text(field_object(route, "member"), "key");
 
-		/* The domains go to a script that root runs, and root does not trust meshd. */
+		/* Validate the domain: meshd is untrusted, and the list goes to a root script. */
 		if (strcmp(owner, field_text(member, "key")) == 0 &&
 		        domain_check(domain, strlen(domain)) == RESULT_OK)
 			domain_list_add(out, text_bytes(domain));
@@ -63,7 +63,7 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 	return status;
 }
 
-/* Adds `name` itself if it is a domain, which works without meshd; else the domains of that member. */
+/* Adds `name` to `out` if it is a domain. If it is a member's name, asks meshd for that member's domains. */
 static enum exit_status add_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -76,7 +76,7 @@ static enum exit_status add_domains(const struct cli *cli, char *name, struct do
 	return EXIT_OK;
 }
 
-/* Warns and asks if releasing the mail in `request` could bounce it. Returns true to proceed. */
+/* Prompts for confirmation if releasing the mail in `request` could bounce it. Returns true to proceed. */
 static bool confirm_release(const struct cli *cli, const char *request)
 {
 	json_t *overdue = script_query_driver(cli, "count-overdue", request);

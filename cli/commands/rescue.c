@@ -28,7 +28,7 @@
 
 enum {
 	MINUTES_DEFAULT = 10,
-	/* A relay probes each home at least once a minute, and a probe on the old path can take 30 s. */
+	/* Relays probe each home at least once a minute, and a pending probe can take 30 s to time out. */
 	SILENCE_MAX_S = 120,
 };
 
@@ -37,7 +37,7 @@ struct run {
 	const struct config *config;
 	struct backup_file *backup; /* NULL when running on the home itself */
 	unsigned minutes;
-	const char *recipient; /* "": all */
+	const char *recipient; /* value of --to, or "" for all recipients */
 	int signals;           /* a signalfd */
 	struct maildir maildir;
 	struct helper rescue_server, vpn;
@@ -179,7 +179,7 @@ static enum exit_status start_helpers(struct run *run)
 
 	if (helper_start_rescue_server(&run->rescue_server, &options, &is_isolated) != EXIT_OK)
 		return EXIT_FAILED;
-	/* A send error shows up as a missing report. The first report confirms that it is listening. */
+	/* A send error shows up as a missing report. The first report confirms the server is listening. */
 	rescue_send_digests(run->rescue_server.socket, run->maildir.digests, run->maildir.digest_count);
 	if (receive_report(run) != EXIT_OK)
 		return EXIT_FAILED;
@@ -190,7 +190,7 @@ static enum exit_status start_helpers(struct run *run)
 	if (helper_start_vpn(&run->vpn, &run->cli, run->config, run->backup->scratch.text,
 	            is_isolated ? run->rescue_server.pid : 0) != EXIT_OK)
 		return EXIT_FAILED;
-	run->backup->scratch.text[0] = '\0'; /* the script removes it */
+	run->backup->scratch.text[0] = '\0'; /* the VPN script now owns this directory */
 
 	/* The script writes one byte when the tunnel is up. On failure it prints its own error. */
 	return read(run->vpn.socket, &(char){0}, 1) == 1 ? EXIT_OK : EXIT_FAILED;
@@ -207,7 +207,7 @@ static int catch_signals(void)
 	sigset_t fatal_signals;
 
 	signal(SIGPIPE, SIG_IGN);
-	signal(SIGTSTP, SIG_IGN); /* a suspended meshctl would keep the home's address */
+	signal(SIGTSTP, SIG_IGN); /* if suspended, we would keep holding the home's VPN address */
 	sigemptyset(&fatal_signals);
 	sigaddset(&fatal_signals, SIGINT);
 	sigaddset(&fatal_signals, SIGTERM);

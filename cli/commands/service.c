@@ -13,7 +13,7 @@ const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", 
 
 struct unit {
 	char name[sizeof "meshd-ingress@" + NET_NAME_MAX];
-	bool needs_enabling; /* false: another unit starts it at boot */
+	bool needs_enabling; /* false if another unit starts it at boot */
 	bool has_own_journal;
 };
 
@@ -26,7 +26,7 @@ static bool is_service(const char *word)
 	return false;
 }
 
-/* Finds the unit of `service`. Prints the error if this server has none. */
+/* Finds the systemd unit for `service`. Prints an error if this server has no such service. */
 static enum exit_status find_unit(const struct paths *paths, const char *service, struct unit *out)
 {
 	const char *prefix = strcmp(service, "meshd") == 0 ? "" : "meshd-";
@@ -51,7 +51,7 @@ static enum exit_status find_unit(const struct paths *paths, const char *service
 	return EXIT_OK;
 }
 
-/* Applies `action` to the unit of each argument, or to none if an argument is wrong. */
+/* Applies `action` to each service on the command line. Does nothing unless all are valid. */
 static enum exit_status for_each_unit(const struct cli *cli, bool (*action)(const struct unit *unit))
 {
 	struct unit unit = {.name = ""};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl setup`, `undo` and `relay-config`: the commands that are shell scripts, in cli/scripts/.
+ * `meshctl setup`, `undo` and `relay-config`, which are implemented by shell scripts in cli/scripts/.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -55,7 +55,7 @@ static enum exit_status fail_part(const char *command, const char *name)
 
 /* --- setup --- */
 
-/* Fills `argv` with a shell that reads the script from standard input, and passes it our arguments. */
+/* Builds the `sh -s` command line that runs a script from standard input with our arguments. */
 static void make_argv(const struct cli *cli, bool is_dry_run, const char *argv[SCRIPT_WORDS_MAX])
 {
 	unsigned count = 0;
@@ -192,7 +192,7 @@ static enum exit_status configure_relay(const struct cli *cli, const struct conf
 	return script_run(cli, config, "instance/configure.sh", (const char *[]){NULL});
 }
 
-/* Takes the stamp first, so that any change during the run (even by the script) triggers another run. */
+/* Computes the stamp first, so that any change during the run (even by the script) triggers another run. */
 static enum exit_status configure_relay_if_changed(const struct cli *cli, const struct config *config)
 {
 	uint64_t stamp = relay_stamp_take(&cli->paths, config, time(NULL));

@@ -54,8 +54,8 @@ static enum exit_status report_status(const struct cli *cli, render_fn *render, 
 }
 
 /*
- * Like report_status(), for the answer to `why`. For another member's domain, returns EXIT_OK if this relay's
- * route to it is active.
+ * Like report_status(), but for a `why` response. For another member's domain, returns EXIT_OK if this relay
+ * has an active route for the domain.
  */
 static enum exit_status report_domain(const struct cli *cli, json_t *view)
 {
@@ -109,7 +109,7 @@ static enum exit_status fail_unknown_address(const char *address, const char *do
 	        ERROR_NOT_FOUND, remedy, _("no member has added %s, so no relay accepts its mail"), domain);
 }
 
-/* Sends meshd a `why` query for the domain in the first argument. Returns like query_fetch(). */
+/* Sends a `why` query for the domain in the first argument. Same return convention as query_fetch(). */
 static enum exit_status fetch_domain(const struct cli *cli, json_t **view)
 {
 	const char *at_sign = strrchr(cli->argv[0], '@');
@@ -160,8 +160,8 @@ static bool has_item(const json_t *list, const json_t *wanted)
 }
 
 /*
- * Prints the description of each test that is in `tests` but no longer in `others`. This progress report goes
- * to stderr, since stdout is for the result only.
+ * Prints each test that was pending before (`tests`) but no longer is (`others`). Progress goes to stderr,
+ * since stdout is reserved for the result.
  */
 static void print_finished_tests(const struct cli *cli, const json_t *tests, const json_t *others)
 {
@@ -176,7 +176,7 @@ static void print_finished_tests(const struct cli *cli, const json_t *tests, con
 	}
 }
 
-/* Starts all tests and waits until they finish or time out. Returns like query_fetch(). */
+/* Starts all tests and waits until they finish or time out. Same return convention as query_fetch(). */
 static enum exit_status run_tests(const struct cli *cli, json_t **view)
 {
 	enum exit_status status = query_fetch(cli, "check", 0, NULL, view);

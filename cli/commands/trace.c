@@ -94,7 +94,7 @@ static void add_queue(struct trace *trace, const json_t *queue)
 
 /* --- The ingress --- */
 
-/* Collects the records of one source. */
+/* Collects matching messages from the ingress log or the quarantine. */
 struct collector {
 	struct trace *trace;
 	json_t *list;

@@ -26,7 +26,7 @@
 
 enum { POLL_INTERVAL_S = 10 };
 
-/* Returns meshd's entry for the friend, borrowed, or NULL. */
+/* Returns a borrowed reference to the friend's entry in meshd's member list, or NULL. */
 static const json_t *find_entry(const json_t *members, const struct friend *friend)
 {
 	struct key_text key = key_text(friend->key);
@@ -63,10 +63,10 @@ static bool is_member_address(const json_t *members, const char *text)
 }
 
 /*
- * Appends the address of the friend's host name in the pool, unless a card already lists that address.
+ * Resolves the friend's host name in the pool and appends the address, unless a card already lists it.
  *
- * While the friend is down, the pool's wildcard answers with a publisher's address, possibly our own. tinc
- * must not dial it: 1.0.36 can crash if the friend connects while it waits for the wrong tincd to answer.
+ * While the friend is down, the pool's wildcard returns a publisher's address, possibly our own. tinc must
+ * not dial that address: 1.0.36 can crash if the friend connects while the misdirected attempt is pending.
  */
 static void add_pool_address(struct buffer *line, const struct settings *settings,
         const struct friend *friend, const json_t *members)
@@ -87,7 +87,7 @@ static void add_pool_address(struct buffer *line, const struct settings *setting
 		add_address(line, settings, friend, address_text(&address).text);
 }
 
-/* Appends one input line for `vpn.sh follow`: the friend's VPN address, then the hosts at which to try it. */
+/* Appends one input line for `vpn.sh follow`: the friend's VPN address, then its candidate public hosts. */
 static void add_line(struct buffer *lines, const struct settings *settings, const struct friend *friend,
         const json_t *members)
 {
@@ -111,8 +111,8 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 	struct buffer lines = {.max = SIZE_MAX};
 	json_t *members = NULL;
 	/*
-	 * If meshd does not answer, every friend looks disconnected. Then leave tinc alone: new addresses
-	 * would make it drop working links, and it resolves host names again by itself.
+	 * If meshd does not respond, every friend looks disconnected. Leave tinc alone in that case: new
+	 * addresses would make it drop working links, and it re-resolves host names by itself.
 	 */
 	bool may_update = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
 	size_t length;
@@ -123,7 +123,7 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 		if (!field_flag(entry, "connected"))
 			add_line(&lines, settings, &settings->friends[i], members);
 	}
-	/* WireGuard never re-resolves host names. tinc keeps the addresses it was last given. */
+	/* WireGuard never re-resolves host names, so refresh former friends too. */
 	for (unsigned i = 0; kind != VPN_TINC && i < settings->former_count; i++)
 		add_line(&lines, settings, &settings->former[i].friend, members);
 	json_decref(members);
@@ -133,7 +133,7 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 	free(input);
 }
 
-/* Removes a former friend's link, after checking under the lock that it was not just re-added. */
+/* Removes a former friend's VPN link, after checking under the lock that the friend wasn't just re-added. */
 static void remove_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 {
 	struct config_directory directory;

@@ -11,5 +11,5 @@ struct age_text {
 	char text[24];
 };
 
-/* Returns a text such as "42s", "12min", "1h 50min", "23h" or "13d". A negative duration is "0s". */
+/* Returns a string such as "42s", "12min", "1h 50min", "23h" or "13d". A negative duration is "0s". */
 struct age_text age_text(int64_t seconds);

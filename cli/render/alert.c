@@ -133,7 +133,8 @@ static bool has_code(const json_t *findings, const char *code)
 }
 
 /*
- * Returns the diagnosis for `subject`: a domain, or the code of an untested domain's diagnosis. May be NULL.
+ * Finds the diagnosis for `subject`, which is a domain or (for untested domains) a diagnosis code. Returns
+ * NULL if there is none.
  */
 static json_t *find_diagnosis(const json_t *view, const char *subject)
 {
@@ -151,7 +152,7 @@ static json_t *find_diagnosis(const json_t *view, const char *subject)
 	return NULL;
 }
 
-/* Returns a new array of the subjects' findings: first the diagnoses, one of each code, then the warnings. */
+/* Returns a new array of the findings for `subjects`: diagnoses first (one per code), then warnings. */
 static json_t *findings_for_subjects(const json_t *view, unsigned count, char *const *subjects)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
@@ -204,7 +205,7 @@ static void print_findings(FILE *out, const json_t *view)
 {
 	const json_t *findings = json_object_get(view, "findings");
 
-	if (json_array_size(findings) == 0) /* they cleared just after the alert fired */
+	if (json_array_size(findings) == 0) /* the problem cleared just after the alert fired */
 		fprintf(out, _("%s needs attention\n"), field_text(view, "name"));
 	else
 		print_subject(out, view, json_array_get(findings, 0));

@@ -13,5 +13,5 @@ struct rendered_config_error {
 	struct config_message remedy;  /* may be "" */
 };
 
-/* Returns the translated texts. `net` is the instance's name. An unknown code is shown as it is. */
+/* Returns the translated message and remedy. `net` is the network name. An unknown code is shown as is. */
 struct rendered_config_error render_config_error(const json_t *object, const char *net);

@@ -32,7 +32,7 @@ static const struct code_text role_texts[] = {
         {NULL, NULL},
 };
 
-/* The operator's next step. In each text, %s is the parent zone; in the "wait-" steps, the time to wait. */
+/* The operator's next step. %s is the time to wait in "wait-" steps, and the parent zone otherwise. */
 static const struct code_text step_texts[] = {
         {"pending", N_("The name servers for %s have not responded yet. If this persists, run:\n  meshctl "
                        "doctor")},

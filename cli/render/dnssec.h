@@ -6,5 +6,5 @@
 
 #include "cli/render/text.h"
 
-/* Texts for what is wrong with a name server's copy of the pool zone, by verdict (proto/pool/ds_guard.h). */
+/* Describes each problem that a name server's copy of the pool zone can have (proto/pool/ds_guard.h). */
 extern const struct code_text copy_verdict_texts[];

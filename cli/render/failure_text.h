@@ -12,7 +12,7 @@ struct reason_label {
 };
 
 /*
- * Returns the translated "failure" of `object`, after its "subject" if there is one. If it has no "failure",
- * returns its "reason" unchanged, or "".
+ * Returns the translated "failure" field of `object`, prefixed with its "subject" if any. Without a
+ * "failure", returns the "reason" field unchanged, or "".
  */
 struct reason_label reason_label(const json_t *object);

@@ -17,7 +17,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* Texts for the "detail" codes of findings. A rare code that has no text here is printed as it is. */
+/* Descriptions of the "detail" codes in findings. Codes not listed here are printed as is. */
 static const struct code_text details[] = {
         /* Details of relay_not_connected */
         {"", N_("still trying")},
@@ -230,7 +230,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	        json_boolean(has_managed_vpn && !field_flag(view, "is_publishing")));
 }
 
-/* Returns a new object that maps each placeholder of messages.h to its text. */
+/* Returns a new object that maps each placeholder listed in messages.h to its value. */
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {

@@ -28,7 +28,7 @@ void finding_text_free(struct finding_text *text);
  */
 char *fill_template(const char *template, const json_t *values);
 
-/* Returns the first of the view's "facts" that explains one of meshd's findings (findings.def), or NULL. */
+/* Returns the first fact in `view` that explains `finding` (see findings.def), or NULL. */
 const json_t *finding_cause(const json_t *view, const json_t *finding);
 
 /*

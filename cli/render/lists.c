@@ -41,7 +41,7 @@ static void print_queue_level(FILE *out, const json_t *queue)
 		fprintf(out, "  %s\n", _("Its disk or a friend's queue quota is full."));
 }
 
-/* Prints the VPN address, the time of the last contact and the version, as far as they are known. */
+/* Prints the member's VPN address, last contact time and version, where known. */
 static void print_contact(FILE *out, const json_t *member)
 {
 	const char *address = field_text(member, "listed_address"),

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Returns the entry of `code` whose detail is exactly `detail` ("": none), or NULL. */
+/* Returns the first template that matches `code`, `detail` ("" for none) and `failure`, or NULL. */
 static const struct message_template *find(const char *code, const char *detail, const char *failure)
 {
 	static const struct message_template *const tables[] = {

@@ -45,7 +45,7 @@
 
 struct message_template {
 	const char *code;
-	/* If set, the entry applies to this detail only, and inherits its remedies and unknown_member. */
+	/* If set, matches only this detail. The code's general entry supplies remedies and unknown_member. */
 	const char *detail;
 	/* If set, the entry applies to this failure only, and must come before the code's general entry. */
 	const char *failure;

@@ -11,7 +11,7 @@ struct name_list {
 	char text[320];
 };
 
-/* Returns "ana, paz and rosa" for the "relays" of `mail`. */
+/* Formats the "relays" array in `mail` as "ana, paz and rosa". */
 static struct name_list relay_names(const json_t *mail)
 {
 	const json_t *relays = json_object_get(mail, "relays");

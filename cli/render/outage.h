@@ -24,5 +24,5 @@ struct outage_sentence backlog_sentence(const json_t *view);
 /* Returns a suggestion to run `meshctl rescue` if mail is queued or the mail server is down. */
 struct outage_sentence rescue_sentence(const json_t *view);
 
-/* Prints whichever of the three sentences apply, after a blank line. */
+/* Prints a blank line, then whichever of the waiting, rescue and backlog sentences apply. */
 void print_outage(FILE *out, const json_t *view);

@@ -43,7 +43,7 @@ static struct label ago(const json_t *object, const char *name)
 	return ago_label(field_integer(object, name));
 }
 
-/* --- The server --- */
+/* --- The mail server --- */
 
 static void add_last_message(json_t *lines, const json_t *outbound)
 {

@@ -9,12 +9,12 @@
 #include <stdio.h>
 
 /*
- * Returns a new array of paragraphs, empty if outbound mail is not set up. Each has a "title", an evidence
- * "state" and "lines". Each line has a "text" and an untrusted "quotation", which may be "".
+ * Returns a new array of paragraphs, empty if outbound mail is not set up. Each has a "title", a "state"
+ * (test result) and "lines". Each line has a "text" and an untrusted "quotation", which may be "".
  */
 json_t *outbound_paragraphs_new(const json_t *view);
 
-/* Prints these paragraphs. */
+/* Prints the paragraphs from outbound_paragraphs_new(). */
 void print_outbound(FILE *out, const json_t *view);
 
 /*

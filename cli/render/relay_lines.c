@@ -14,7 +14,7 @@ struct row {
 	struct label cells[COLUMN_COUNT];
 };
 
-/* Why we count a relay as failing, by its status (proto/membership/relay_decision.h). */
+/* Maps a relay's status (proto/membership/relay_decision.h) to the reason it counts as failing. */
 static const struct code_text problems[] = {
         {"not_serving", N_("it has not agreed to relay for you yet")},
         {"draining", N_("it is draining")},
@@ -163,7 +163,7 @@ void print_relay_lines(FILE *out, const json_t *view)
 		          "a few days. To add one, allow a friend to relay for you."));
 }
 
-/* A publisher's decision on a relay, by its status (proto/pool/relay_filter.h). */
+/* Maps a relay's status (proto/pool/relay_filter.h) to the reason a publisher lists or omits it. */
 static const struct code_text listings[] = {
         {"reached", N_("listed: responding")},
         {"kept", N_("listed: not responding, but neither are most other relays")},

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Prints a table of the "relay_paths" in the answer to `status`; nothing if there are none. */
+/* Prints a table of the "relay_paths" in a `status` or `why` response, if there are any. */
 void print_relay_lines(FILE *out, const json_t *view);
 
 /* Prints "Queue lifetime: ana 30d, rosa 14d" for the relays that have reported one. */

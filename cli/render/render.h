@@ -23,11 +23,11 @@ void render_unanswered(FILE *out, const json_t *view);        /* trace.c: relays
 void render_dnssec(FILE *out, const json_t *view);            /* dnssec.c */
 void render_log(FILE *out, const json_t *view);               /* lists.c */
 void render_trace(FILE *out, const json_t *view);             /* trace.c */
-void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: a mail's subject and text */
+void render_quarantine_notice(FILE *out, const json_t *view); /* status.c: email subject and body */
 
 /*
- * These add "text" and "remedy" to each finding in meshd's answer, for `--json --explain`. annotate_status()
- * also adds "headline".
+ * Add "text" and "remedy" to each finding in meshd's response, for `--json --explain`. annotate_status() also
+ * adds "headline".
  */
 void annotate_status(json_t *view);
 void annotate_why(json_t *view);

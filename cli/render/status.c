@@ -60,7 +60,7 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 
 /* --- doctor --- */
 
-/* Returns a new array of the diagnoses of the view's domains, then its warnings. */
+/* Returns a new array with each domain's diagnosis, followed by the warnings. */
 static json_t *meshd_findings_new(const json_t *view)
 {
 	const json_t *domains = json_object_get(view, "domains");
@@ -72,7 +72,7 @@ static json_t *meshd_findings_new(const json_t *view)
 	return findings;
 }
 
-/* Appends either the checks that did not run, or the other facts. */
+/* Appends the check_not_run facts to `list` if `is_not_run` is set, and all other facts if not. */
 static void append_facts(json_t *list, const json_t *view, bool is_not_run)
 {
 	const json_t *facts = json_object_get(view, "facts");
@@ -94,7 +94,7 @@ json_t *doctor_findings_new(const json_t *view)
 		if (field_flag(finding, "needs_action") && finding_cause(view, finding) == NULL)
 			json_array_append(list, finding);
 	}
-	append_facts(list, view, true); /* last: a finding above is often the cause */
+	append_facts(list, view, true); /* listed last, since an earlier finding is often the cause */
 	json_decref(findings);
 	return list;
 }
@@ -318,7 +318,7 @@ static void print_mx_details(FILE *out, const json_t *view)
 		          "config set pool NAME"));
 }
 
-/* Lists the parties that having several relays does not protect against (SPEC 16.1). */
+/* Lists the parties that could intercept or block all mail, however many relays we have (SPEC 16.1). */
 static void print_trusted(FILE *out, const json_t *view)
 {
 	const json_t *publishers = json_object_get(view, "publishers");

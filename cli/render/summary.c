@@ -91,7 +91,7 @@ static void print_outbound_row(struct summary *summary, const json_t *outbound)
 	}
 	if (json_object_get(outbound, "sent_age_s") == NULL)
 		fputs(_(" (no mail sent yet)"), summary->out);
-	else /* for many mail servers, the only sign of a lost smarthost setting */
+	else /* an old date may be the only sign that the smarthost setting was lost */
 		fprintf(summary->out, _(" (last used %s)"),
 		        ago_label(field_integer(outbound, "sent_age_s")).text);
 	json_decref(exits);

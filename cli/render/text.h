@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Helpers for all renderers: reading meshd's JSON, and laying out text for a terminal of 80 columns.
+ * Helpers for all renderers: reading meshd's JSON and laying out text for an 80-column terminal.
  *
- * meshctl often runs as root and meshd does not, so the JSON is untrusted: a missing field or one of the
- * wrong type reads as empty, never as a crash.
+ * meshctl often runs as root and meshd does not, so the JSON is untrusted. A field that is missing or has the
+ * wrong type is treated as empty.
  */
 #pragma once
 
@@ -90,5 +90,5 @@ struct code_text {
 	const char *text; /* untranslated */
 };
 
-/* Returns the translated text for `code`, or command_word() of it if the table lacks it. */
+/* Returns the translated text for `code`, or command_word(code) if it is not in the table. */
 const char *code_text_get(const struct code_text *table, const char *code);

@@ -10,7 +10,7 @@
 
 enum { INDENT = 2 };
 
-/* Texts for the states of a message. The %s in each is the relay's name. */
+/* Describes each message state. %s, where present, is the relay's name. */
 static const struct code_text state_texts[] = {
         {"delivered", N_("Delivered: relayed by %s and accepted by your mail server.")},
         {"deferred", N_("Deferred: relayed by %s. The sending server was told to retry later.")},

@@ -14,7 +14,7 @@
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 
-enum { STAGE_COLUMN = 12 }; /* where the text begins after the state */
+enum { STAGE_COLUMN = 12 }; /* width of the state column */
 
 static const struct code_text stage_texts[] = {
         {"mta", N_("your mail server accepts this domain")},

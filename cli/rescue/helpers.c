@@ -13,7 +13,7 @@
 #include "proto/util/buffer.h"
 #include "store/process.h"
 
-/* Moves this process into a new network namespace. Returns the old one, or -1 if it cannot. */
+/* Moves this process into a new network namespace. Returns a descriptor for the old one, or -1 on error. */
 static int enter_new_netns(void)
 {
 	int own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);

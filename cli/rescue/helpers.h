@@ -26,7 +26,7 @@ struct rescue_server_options {
 	const struct paths *paths;
 	bool is_at_home;
 	unsigned minutes;
-	const char *recipient; /* "": all */
+	const char *recipient; /* "" for all recipients */
 };
 
 /* Starts the rescue server. Sets `*is_isolated` if it got its own network namespace. Prints any error. */

@@ -99,7 +99,7 @@ static bool prepare(struct maildir *maildir)
 	return maildir->index >= 0 && read_index(maildir);
 }
 
-/* Reports `error` of mkdir(). After `sudo -i`, the owner cannot write to the working directory. */
+/* Reports a mkdir() error. After `sudo -i`, the invoking user cannot write to the working directory. */
 static enum exit_status fail_to_create(const char *path, int error)
 {
 	const struct passwd *owner = error == EACCES && geteuid() != getuid() ? getpwuid(geteuid()) : NULL;
@@ -213,7 +213,7 @@ void maildir_close(struct maildir *maildir)
 
 /* --- Storing --- */
 
-/* Writes the envelope as a mail server would, and the message. */
+/* Writes the envelope as Return-Path and X-Original-To headers, followed by the message. */
 static bool write_message(int fd, const struct rescue_copy *copy, time_t time_s)
 {
 	const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = time_s}};
@@ -233,7 +233,7 @@ static bool append_to_index(const struct maildir *maildir, const struct rescue_c
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
 
-	/* The line feed comes first, since a full disk may have cut the last line. */
+	/* Start with a newline, in case a full disk truncated the previous line. */
 	for (unsigned i = 0; i < copy->digest_count; i++)
 		buffer_append_texts(&lines, "\n", digest_text(&copy->digests[i]).text);
 	is_written = file_write_all(maildir->index, buffer_bytes(&lines));
@@ -281,7 +281,7 @@ time_t message_arrival_s(struct bytes content, time_t otherwise)
 
 	if (strncmp(header, "Received:", strlen("Received:")) != 0 || semicolon == NULL)
 		return otherwise;
-	/* The zone is +HHMM or -HHMM. musl's strptime() cannot read it. */
+	/* Parse the time zone (+HHMM or -HHMM) by hand, since musl's strptime() cannot. */
 	const char *zone = strptime(semicolon + 1, " %a, %d %b %Y %H:%M:%S ", &date);
 
 	if (zone == NULL || (zone[0] != '+' && zone[0] != '-') || strspn(zone + 1, "0123456789") != 4)

@@ -16,13 +16,13 @@
 
 struct maildir {
 	const char *path; /* borrowed */
-	int parent;       /* the directory that contains it; -1: not open */
-	char *name;       /* within `parent`; owned */
-	int directory;    /* -1: not open */
-	int index;        /* the file `rescued`; -1: not open */
+	int parent;       /* fd of the parent directory, or -1 */
+	char *name;       /* the Maildir's name within `parent`; owned */
+	int directory;    /* fd of the Maildir itself, or -1 */
+	int index;        /* fd of the `rescued` file, or -1 */
 	bool is_new;      /* created by this run and still empty */
 	struct rescue_digest *digests;
-	unsigned digest_count; /* loaded from earlier runs */
+	unsigned digest_count; /* number of messages copied by earlier runs */
 };
 
 /*

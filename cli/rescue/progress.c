@@ -143,7 +143,7 @@ static json_t *silent_names_new(const struct progress *progress)
 	return names;
 }
 
-/* Prints `label` and the names, if there are any, and then `rest`. */
+/* Prints `label`, the comma-separated names and `rest` on one line. Prints nothing if `names` is empty. */
 static void print_names(const char *label, const json_t *names, const char *rest)
 {
 	for (size_t i = 0; i < json_array_size(names); i++)

@@ -19,8 +19,8 @@ struct progress {
 	bool is_at_home;
 	uint8_t (*responders)[KEY_SIZE]; /* sorted keys of the relays that responded */
 	unsigned responder_count, copy_count;
-	json_t *skipped;  /* domains; NULL: none */
-	json_t *messages; /* with --json */
+	json_t *skipped;  /* domains whose mail was skipped, or NULL */
+	json_t *messages; /* the copied messages; only used with --json */
 };
 
 /* Prints the introduction. `recipient` is the --to address, or "" for all. */
@@ -29,7 +29,7 @@ void progress_begin(const struct progress *progress, const char *recipient, unsi
 /* Reports the first response from each relay. */
 void progress_relay_responded(struct progress *progress, const uint8_t relay[KEY_SIZE]);
 
-/* Prints that mail for the domain of `recipient` is being skipped, once for each domain. */
+/* Reports that mail for the recipient's domain is being skipped. Prints once per domain. */
 void progress_skipped(struct progress *progress, const uint8_t relay[KEY_SIZE], const char *recipient);
 
 void progress_copied(struct progress *progress, const struct rescue_copy *copy, time_t time_s);

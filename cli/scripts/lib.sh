@@ -14,6 +14,7 @@
 #   labels               our KEY16 and each friend's, separated by spaces
 #   mta                  the operator's mail server: postfix, exim or other
 #   vpn_address, port    where meshd listens
+#   friend_addresses     each friend's VPN address, followed by a space
 #   ingress_port         where relays deliver our mail
 #   public4, public6     the public addresses; empty if absent or not known yet
 #   dynamic              yes if the public addresses may change; otherwise no
@@ -70,7 +71,7 @@ translate() (
 	case $language in
 	en* | C | C.* | POSIX) ;;
 	*)
-		# cli/i18n.c explains the slash.
+		# For the leading slash in the locale name, see cli/i18n.c.
 		translated=$(env LC_ALL=/C.UTF-8 LANGUAGE="$language" TEXTDOMAINDIR="${MESHD_LOCALEDIR:-}" \
 			gettext --domain=meshd -- "$format" 2>/dev/null) && format=$translated
 		;;
@@ -218,9 +219,9 @@ require_resolver() {
 # with finish. With --dry-run it changes nothing. meshctl shows the dry run's output, asks for confirmation,
 # and reruns the script with that output in MESHD_PLAN. Exit status 2 means invalid arguments.
 
-check=no   # yes: --dry-run was given
-missing=no # yes: a change was planned
-journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # split into words part; only root writes here
+check=no   # yes if --dry-run was given
+missing=no # yes once a change has been planned
+journal_dir=$(dirname "${etc:-/etc/meshd/NET}")/undo # one journal per part; only root writes here
 
 umask 022 # other users' programs read the files that setup writes
 [ "${1:-}" != --dry-run ] || check=yes
@@ -373,7 +374,7 @@ finish() {
 		info "No changes are needed."
 	elif [ $check = no ]; then
 		info "Done. Checking the result, which takes a few seconds."
-		meshctl --net "$net" check </dev/null 2>/dev/null || [ $? != 3 ] || # 3: unknown
+		meshctl --net "$net" check </dev/null 2>/dev/null || [ $? != 3 ] || # 3 means UNKNOWN
 			info "Could not check the result because meshd is not responding. To see why, run:
 				  meshctl doctor"
 	else
@@ -423,7 +424,7 @@ is_behind_nat() {
 
 HAIRPIN_TABLE=meshd_hairpin # nftables table; see instance/configure.sh
 
-relay_log_on_disk=/etc/systemd/journald@meshd-relay.conf.d/disk.conf # exists with "relay_log disk"
+relay_log_on_disk=/etc/systemd/journald@meshd-relay.conf.d/disk.conf # exists if "relay_log disk" is set
 
 # restart_relay_log: restarts the relay's journald instance to apply new settings.
 restart_relay_log() {
@@ -575,7 +576,7 @@ is_certificate() {
 	is_valid_pair "$(certificate_pair "$1")"
 }
 
-acme_options=${etc:-}/acme-options # exists from `meshctl setup certificate` until its undo
+acme_options=${etc:-}/acme-options # created by `meshctl setup certificate`, removed by undo
 
 # host_names: prints this relay's host name in each pool, one per line.
 host_names() {
@@ -618,7 +619,7 @@ configured_exits() {
 	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
 }
 
-# write_exits FILE [NAME...]: replaces the `exit` settings in that meshd.conf.
+# write_exits FILE [NAME...]: replaces the `exit` lines in FILE (a meshd.conf) with one line per NAME.
 write_exits() {
 	exits_file=$1
 	shift

@@ -17,7 +17,7 @@ set -eu
 scratch=$1 namespace_pid=$2 friends=$3
 tunnel=rescue$$ children='' has_link=no
 
-LINK_LOST=10 NO_LINK=11 # enum vpn_end
+LINK_LOST=10 NO_LINK=11 # exit statuses; see enum vpn_end in cli/rescue/helpers.h
 LINK_WAIT_S=40
 
 clean_up() {

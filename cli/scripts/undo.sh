@@ -16,7 +16,8 @@ export LC_ALL=C
 
 # queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
 queued_domains() {
-	listing=$(postqueue -c "$relay_config" -j 2>/dev/null) || return # it warns that the relay is down
+	# Hide the warning that the mail system is down.
+	listing=$(postqueue -c "$relay_config" -j 2>/dev/null) || return
 	routed=$(as_meshd cut -d ' ' -f 1 "$var/tables/routes" 2>/dev/null) || routed=''
 	printf '%s\n' "$listing" | jq -r --arg routed "$routed" '.sender as $sender
 		| .recipients[].address | split("@")[-1] | ascii_downcase
@@ -87,7 +88,7 @@ print_exim_removal() {
 END
 }
 
-# print_smarthost_removal: covers every server unless it can see which one has the setting.
+# print_smarthost_removal: explains how to remove the smarthost. Covers all servers if none is detected.
 print_smarthost_removal() {
 	if grep -qs '^relayhost.*:925' "$postfix_config_dir/main.cf"; then
 		print_postfix_removal

@@ -52,7 +52,7 @@ install_packages() {
 		case $answer in '' | [YySs]*) may_install=yes ;; esac
 	fi
 	[ "$may_install" = yes ] || die "Install these packages first: %s" "$packages"
-	# wireguard-tools recommends a kernel package.
+	# Skip recommended packages, or wireguard-tools would pull in a kernel.
 	# shellcheck disable=SC2086 # split into words
 	apt-get install -y --no-install-recommends $packages ||
 		die "Install these packages first: %s" "$packages"

@@ -34,7 +34,7 @@ static const char *const current_state_only[] = {NULL};
 static const struct metric {
 	enum subject subject;
 	const char *name;  /* without the prefix "meshd_" */
-	const char *field; /* a number, a flag, a list (its length) or a state; "a.b" is inside an object */
+	const char *field; /* JSON field ("a.b" if nested); arrays are reported as their length */
 
 	/*
 	 * For a state field: the states to report as 0 when not current. The current state is always reported
@@ -246,7 +246,7 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 
 /* --- Samples --- */
 
-/* Identifies one time series of a metric, except for its label `state`. */
+/* Identifies one time series, apart from its "state" label. */
 struct sample {
 	const char *name;
 	const char *net;

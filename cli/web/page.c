@@ -74,7 +74,7 @@ static void write_footer(FILE *out)
 
 /* --- Findings --- */
 
-/* Writes one finding, or nothing if it is NULL. Increments `*count`, and opens the section if that was 0. */
+/* Writes one finding (unless NULL) and increments `*count`. The first finding also opens the section. */
 static void write_finding(FILE *out, const json_t *status, const json_t *finding, unsigned *count)
 {
 	struct finding_text text;

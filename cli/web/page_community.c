@@ -118,7 +118,7 @@ void page_write_friends(FILE *out, const json_t *answers)
 
 /* --- DNS --- */
 
-/* Returns the state of the stage "mx" of `domain`, or "". */
+/* Returns the state of the domain's "mx" stage, or "". */
 static const char *mx_state(const json_t *domain)
 {
 	const json_t *stages = json_object_get(domain, "stages");

@@ -38,7 +38,7 @@ struct relay {
 	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
 	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
 	double total;                      /* messages in the week */
-	double share;                      /* fraction of the week's messages; equal shares if none */
+	double share;                      /* fraction of the week's messages; even split without mail */
 };
 
 struct week {
@@ -120,8 +120,8 @@ static void write_bands(FILE *out, const struct week *week, int end_x)
 		html(out, "<g class='%s'>", relay_tone(relay));
 		if (carries_mail(relay)) {
 			/*
-			 * The band's outline: its upper edge to the relay, down by its width, and its lower
-			 * edge back.
+			 * Trace the band's outline: along the top edge to the relay, down, and back along the
+			 * bottom.
 			 */
 			html(out, "<path d='M%d %.1fC50 %.1f 50 %.1f %d %.1fv%.1f", end_x, end_y, end_y,
 			        relay_y, relay_x, relay_y, width);

@@ -11,7 +11,7 @@
 #define TONE_BAD "bad"
 #define TONE_PLAIN "plain"
 
-/* Returns the tone of "verified", "untested" or "broken". */
+/* Maps a test result ("verified", "untested" or "broken") to its tone. */
 const char *state_tone(const char *state);
 
 /* Returns the headline's tone for a status response. */

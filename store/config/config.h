@@ -18,16 +18,16 @@ enum {
 
 struct config {
 	struct settings settings; /* for the core; owns its lists, which are in file order */
-	bool has_mta;             /* the setting `mta` overrides detection; see config_mta() */
+	bool has_mta;             /* `mta` was set explicitly; see config_mta() */
 	enum mta mta;
 	uint16_t ingress_port;      /* where relays deliver our mail */
-	char language[sizeof "en"]; /* of meshctl and alerts; "": use the locale */
-	/* Used when SNI is not a pool name: "KEY_FILE [CHAIN_FILE]" or "none"; "": not set. */
+	char language[sizeof "en"]; /* for meshctl and alerts; "" to use the locale */
+	/* Served on port 25 unless SNI is a pool name: "KEY_FILE [CHAIN_FILE]", "none", or "" if unset. */
 	char certificate[CERTIFICATE_SETTING_SIZE];
 	bool is_relay_log_on_disk;
 	unsigned queue_lifetime_days; /* for main.cf; the core uses the value that Postfix reports */
 	struct address resolvers[RESOLVERS_MAX];
-	unsigned resolver_count; /* 0: use /etc/resolv.conf */
+	unsigned resolver_count; /* 0 means use /etc/resolv.conf */
 };
 
 /* Returns the name of setting `index` (from 0), or NULL past the end. Defined in config_settings.c. */

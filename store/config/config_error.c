@@ -67,8 +67,8 @@ const char *key_error_text(enum key_error error)
 
 static const struct description {
 	const char *name;
-	const char *reason; /* a format with up to two %s: the subject, and second_argument() */
-	const char *remedy; /* NULL: none, or made by config_error_remedy() */
+	const char *reason; /* format with up to two %s: the subject and second_argument() */
+	const char *remedy; /* NULL if there is none or config_error_remedy() generates it */
 } descriptions[CONFIG_ERROR_COUNT] = {
         [CONFIG_OK] = {"ok", N_("no error"), NULL},
         [CONFIG_FILE_MISSING] = {"file_missing", N_("the file is missing"), NULL},
@@ -189,7 +189,7 @@ enum config_error_code config_error_from_name(const char *name)
 	return code;
 }
 
-/* Returns `other`, or the text for `detail` if the code has one; a number is printed into `number`. */
+/* Returns the message's second argument: `other`, or `detail` as text. `number` is scratch space. */
 static const char *second_argument(const struct config_error *error, char *number, size_t size)
 {
 	if (error->code == CONFIG_UNREADABLE)

@@ -19,65 +19,62 @@ enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_BLOCKED, CONFIG_F
 /* "meshd.conf", "friends", "domains", "blocked". */
 extern const char *const config_file_names[CONFIG_FILE_COUNT];
 
-/*
- * Each comment lists the code's arguments in struct config_error: `subject` ("-" if unused), then `other` or
- * `detail` after the semicolon.
- */
+/* Each comment lists the fields of struct config_error that the code sets. */
 enum config_error_code {
 	CONFIG_OK,
 
 	CONFIG_FILE_MISSING,
-	CONFIG_UNREADABLE,  /* -; errno */
-	CONFIG_PUNCTUATION, /* the character */
+	CONFIG_UNREADABLE,  /* detail: errno */
+	CONFIG_PUNCTUATION, /* subject: the character */
 	CONFIG_INVISIBLE_CHARACTER,
 
-	CONFIG_UNKNOWN_SETTING,    /* setting */
-	CONFIG_MISSPELLED_SETTING, /* setting; the setting that was probably meant */
-	CONFIG_NO_VALUE,           /* setting */
-	CONFIG_TOO_MANY_VALUES,    /* setting; the maximum */
-	CONFIG_ONE_PER_LINE,       /* setting */
-	CONFIG_DUPLICATE,          /* setting or domain */
-	CONFIG_BAD_CHOICE,         /* setting; the valid values */
-	CONFIG_BAD_PORT,           /* value */
-	CONFIG_BAD_ADDRESS,        /* value */
-	CONFIG_BAD_NETWORK,        /* value */
-	CONFIG_BAD_MAIL_ADDRESS,   /* value */
-	CONFIG_BAD_PIN,            /* value */
-	CONFIG_BAD_DATE,           /* value */
-	CONFIG_BAD_DOMAIN,         /* value; enum domain_error */
-	CONFIG_BAD_NAME,           /* value; enum member_name_error */
-	CONFIG_BAD_KEY,            /* -; enum key_error */
-	CONFIG_BAD_LIMIT,          /* setting; the maximum */
+	CONFIG_UNKNOWN_SETTING,    /* subject: the setting */
+	CONFIG_MISSPELLED_SETTING, /* subject: the setting; other: the suggested spelling */
+	CONFIG_NO_VALUE,           /* subject: the setting */
+	CONFIG_TOO_MANY_VALUES,    /* subject: the setting; detail: the maximum */
+	CONFIG_ONE_PER_LINE,       /* subject: the setting */
+	CONFIG_DUPLICATE,          /* subject: the repeated setting or value */
+	CONFIG_BAD_CHOICE,         /* subject: the setting; other: its valid values */
+	CONFIG_BAD_PORT,           /* subject: the bad value */
+	CONFIG_BAD_ADDRESS,        /* subject: the bad value */
+	CONFIG_BAD_NETWORK,        /* subject: the bad value */
+	CONFIG_BAD_MAIL_ADDRESS,   /* subject: the bad value */
+	CONFIG_BAD_PIN,            /* subject: the bad value */
+	CONFIG_BAD_DATE,           /* subject: the bad value */
+	CONFIG_BAD_DOMAIN,         /* subject: the bad value; detail: enum domain_error */
+	CONFIG_BAD_NAME,           /* subject: the bad value; detail: enum member_name_error */
+	CONFIG_BAD_KEY,            /* detail: enum key_error */
+	CONFIG_BAD_LIMIT,          /* subject: the setting; detail: the maximum */
 	CONFIG_BAD_QUOTA,
 	CONFIG_BAD_LIFETIME,
 	CONFIG_BAD_HOME,
 	CONFIG_BAD_CERTIFICATE,
 	CONFIG_BAD_QUARANTINE,
-	CONFIG_BAD_PUBLIC_ADDRESS, /* value */
+	CONFIG_BAD_PUBLIC_ADDRESS, /* subject: the bad value */
 	CONFIG_MIXED_PUBLIC_ADDRESS,
 	CONFIG_BAD_COMMAND,
-	CONFIG_SECOND_PUBLIC_ADDRESS, /* "IPv4" or "IPv6" */
+	CONFIG_SECOND_PUBLIC_ADDRESS, /* subject: "IPv4" or "IPv6" */
 	CONFIG_TOO_MANY_POOLS,
 
 	CONFIG_BAD_FRIEND_LINE,
 	CONFIG_BAD_DOMAIN_LINE,
 	CONFIG_BAD_BLOCKED_LINE,
-	CONFIG_OWN_ADDRESS,       /* friend */
-	CONFIG_SAME_NAME_OR_KEY,  /* friend; friend */
-	CONFIG_SAME_ADDRESS,      /* friend; friend */
-	CONFIG_UNKNOWN_FRIEND,    /* name */
-	CONFIG_FRIEND_IS_BLOCKED, /* friend */
+	CONFIG_OWN_ADDRESS,       /* subject: the friend's name */
+	CONFIG_SAME_NAME_OR_KEY,  /* subject and other: the two friends' names */
+	CONFIG_SAME_ADDRESS,      /* subject and other: the two friends' names */
+	CONFIG_UNKNOWN_FRIEND,    /* subject: the unknown name */
+	CONFIG_FRIEND_IS_BLOCKED, /* subject: the friend's name */
 
 	CONFIG_NO_NAME,
 	CONFIG_NO_VPN_ADDRESS,
 	CONFIG_NO_POOL,
-	CONFIG_NO_PUBLIC_ADDRESS, /* the setting that needs it */
+	CONFIG_NO_PUBLIC_ADDRESS, /* subject: the setting that requires a public address */
 	CONFIG_DYNAMIC_PUBLISHER,
 	CONFIG_PUBLISHER_NOT_RELAY,
-	CONFIG_ADDRESS_NOT_PUBLIC,    /* address */
-	CONFIG_POOL_IS_CLAIMED,       /* domain */
-	CONFIG_ALERT_TO_LOCAL_DOMAIN, /* domain */
-	CONFIG_HOME_IS_RELAY,         /* -; port */
+	CONFIG_ADDRESS_NOT_PUBLIC,    /* subject: the address */
+	CONFIG_POOL_IS_CLAIMED,       /* subject: the domain */
+	CONFIG_ALERT_TO_LOCAL_DOMAIN, /* subject: the domain */
+	CONFIG_HOME_IS_RELAY,         /* detail: the port */
 	CONFIG_PORT_CONFLICT,
 
 	CONFIG_ERROR_COUNT
@@ -86,15 +83,15 @@ enum config_error_code {
 enum { CONFIG_ARGUMENT_SIZE = 256 };
 
 struct config_error {
-	enum config_error_code code; /* CONFIG_OK: there is no error */
+	enum config_error_code code; /* CONFIG_OK if there is no error */
 	enum config_file file;
-	unsigned line;                      /* from 1; 0: the file as a whole */
+	unsigned line;                      /* 1-based; 0 if the error is not on a specific line */
 	char subject[CONFIG_ARGUMENT_SIZE]; /* raw input; may be truncated or invalid UTF-8 */
 	char other[CONFIG_ARGUMENT_SIZE];
 	int detail;
 };
 
-/* A text returned by value. `function(...).text` lives until the end of the full expression. */
+/* A string returned by value. `function(...).text` lives until the end of the full expression. */
 struct config_message {
 	char text[2048];
 };

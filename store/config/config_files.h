@@ -13,16 +13,16 @@
 
 /* Identifies the caller, which determines where its `last-valid` directory is. */
 enum config_reader {
-	CONFIG_FOR_MESHD,   /* in paths.var */
+	CONFIG_FOR_MESHD,   /* keeps its copy in paths.var */
 	CONFIG_FOR_WORKER,  /* uses meshd's copy, read-only */
-	CONFIG_FOR_INGRESS, /* in paths.ingress */
-	CONFIG_FOR_ROOT,    /* in paths.etc; for unattended root commands */
+	CONFIG_FOR_INGRESS, /* keeps its copy in paths.ingress */
+	CONFIG_FOR_ROOT,    /* unattended root commands; keeps its copy in paths.etc */
 };
 
 enum config_source {
 	CONFIG_FROM_FILES,
-	CONFIG_FROM_COPY,    /* the files have an error */
-	CONFIG_FROM_NOWHERE, /* the files have an error, and there is no valid copy */
+	CONFIG_FROM_COPY,    /* the files are invalid, so the last valid copy was loaded */
+	CONFIG_FROM_NOWHERE, /* the files are invalid and there is no valid copy */
 };
 
 /*
@@ -44,5 +44,5 @@ enum config_source config_load_effective(
 /* Returns true unless the relay's queue directory is known not to exist. */
 bool config_has_relay_queue(const struct paths *paths);
 
-/* Returns a value that changes with a configuration file, a TLS key file, or config_has_relay_queue(). */
+/* Returns a value that changes whenever a configuration file, TLS key or config_has_relay_queue() does. */
 uint64_t config_stamp(const struct paths *paths);

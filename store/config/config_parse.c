@@ -109,7 +109,7 @@ static bool check_key_is_new(struct parser *p, const struct friend *friend)
 	return other == NULL || reject_pair(p, CONFIG_SAME_NAME_OR_KEY, other->name, friend->name);
 }
 
-/* Parses a former friend, with "removed DATE" at field `mark`. The name and address may be reused. */
+/* Parses a former friend ("removed DATE" at field `mark`). Other friends may reuse its name and address. */
 static bool parse_former_line(struct parser *p, unsigned mark)
 {
 	struct settings *settings = p->settings;
@@ -210,7 +210,7 @@ static bool parse_blocked_line(struct parser *p)
 
 /* --- Whole files --- */
 
-/* Returns true for a control character, and for the UTF-8 that word processors and web pages insert. */
+/* Detects control characters, and the Unicode spaces and punctuation that come with pasted text. */
 static bool is_invisible(const unsigned char *at)
 {
 	bool is_latin1_sign =

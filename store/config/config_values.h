@@ -12,7 +12,7 @@
 
 enum { FIELD_SIZE = 512 }; /* longer than any valid field, so truncated fields stay invalid */
 
-/* A line `queue_quota MESSAGES MIB NAME`, kept until the file `friends` is read and NAME can be resolved. */
+/* A `queue_quota MESSAGES MIB NAME` line, kept until NAME can be resolved from the `friends` file. */
 struct named_quota {
 	char name[MEMBER_NAME_BYTES];
 	struct queue_quota quota;
@@ -23,7 +23,7 @@ struct parser {
 	struct config *config;
 	struct settings *settings;                /* points into `config` */
 	struct config_error *error;               /* also tracks the current file and line */
-	char fields[LINE_FIELDS_MAX][FIELD_SIZE]; /* of the current line; "" beyond field_count */
+	char fields[LINE_FIELDS_MAX][FIELD_SIZE]; /* the current line; "" beyond field_count */
 	unsigned field_count;
 	uint32_t seen_settings; /* one bit for each entry of known_settings[] */
 	struct named_quota *quotas;
@@ -41,7 +41,7 @@ bool reject(struct parser *p, enum config_error_code code, const char *subject);
 bool reject_pair(struct parser *p, enum config_error_code code, const char *subject, const char *other);
 bool reject_detail(struct parser *p, enum config_error_code code, const char *subject, int detail);
 
-/* Returns true and sets `*out`, if `text` is a decimal number from `min` to `max`. Stores no error. */
+/* Parses a decimal number from `min` to `max` into `*out`. Returns false without recording an error. */
 bool is_number(const char *text, uint64_t min, uint64_t max, uint64_t *out);
 
 /* Parses a port from 1 to 65535. */
@@ -50,7 +50,7 @@ bool parse_port(struct parser *p, const char *text, uint16_t *out);
 /* Parses an IP address that passes address_is_usable_host(). */
 bool parse_host_address(struct parser *p, const char *text, struct address *out);
 
-/* Parse a domain, a member's name, or a KEY. The error says what is wrong with it. */
+/* Parse a domain, a member name or a KEY. On failure, the error's `detail` gives the exact cause. */
 bool parse_domain(struct parser *p, const char *text, struct domain_name *out);
 bool parse_name(struct parser *p, const char *text, char out[MEMBER_NAME_BYTES]);
 bool parse_key(struct parser *p, const char *text, uint8_t out[KEY_SIZE]);

@@ -14,7 +14,7 @@
 [ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \
 	>/dev/null || is_slow=yes
 
-HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # after the old MX, and before KEY16.POOL as `status` prints it
+HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # relay hosts rank after the old MX but before KEY16.POOL
 MAX_AGE=604800                          # a week
 RELAYS_MIN=2                            # for a new policy; a single relay would receive all MTA-STS mail
 NAMES_MAX=8                             # names to look up per certificate
@@ -256,7 +256,7 @@ check_policy() {
 	fi
 }
 
-# check_records HOST...: reports a fact unless the MX hosts within pools are exactly HOST... and our name.
+# check_records HOST...: reports a fact unless the MX hosts in pools are exactly HOST... and KEY16.POOL.
 # shellcheck disable=SC2046,SC2086 # split into words
 check_records() {
 	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_mx_host)")" != "$hosts" ] || return 0

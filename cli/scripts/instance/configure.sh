@@ -21,8 +21,8 @@ templates=$share/instance
 tables=$var/tables
 routes_copy=$relay_queue/routes
 lock=$etc/.relay.lock
-action=none # for the running relay: none, reload or restart
-pending_action=/run/meshd-relay-config.$net.pending # left by a run that failed
+action=none # what the running relay needs: none, reload or restart
+pending_action=/run/meshd-relay-config.$net.pending # a failed run saves $action here
 
 # --- Directories ---
 
@@ -79,8 +79,8 @@ create_tables() {
 	change_tables postfix 'chgrp postfix "$1/." "$1"/*.lmdb; chmod 640 "$1"/*.lmdb; chmod 2755 "$1/."'
 }
 
-# copy_routes: saves the routes next to the queue, since queued mail would follow the MX without them
-# (SPEC 12.1). The size limit keeps a compromised meshd from filling the disk.
+# copy_routes: backs up the routes next to the queue. Without routes, queued mail would be sent to the
+# domain's MX instead of the home (SPEC 12.1). The size limit keeps a compromised meshd from filling the disk.
 copy_routes() (
 	[ ! -e "$routes_copy" ] || ! as_meshd cmp -s - "$tables/routes" <"$routes_copy" || return 0
 	umask 077
@@ -164,7 +164,7 @@ smtpd_tls_cert_file = $default_certificate
 END
 }
 
-# literal_transport: prints a copy of the transport "outbound" that greets with the address literal.
+# literal_transport: prints a copy of the "outbound" transport that uses an address literal in HELO.
 literal_transport() {
 	sed -n "/^outbound$tab/,/^\$/{s/^outbound/literal/; /./p}" "$templates/master.cf"
 	echo "$tab-o smtp_helo_name=[\$meshd_own_address]"
@@ -276,9 +276,9 @@ create_expiry_log() {
 	touch "$file" && chown meshd-bounce:postdrop "$file" && chmod 640 "$file"
 }
 
-# postpone_missed_retries: after a long shutdown, Postfix would retry everything before the VPN is up, and
-# bounce the overdue mail. A queue file's mtime is the time of its next attempt, and flush(8) retries the
-# mail in each log that looks stale. meshd flushes a home's mail as soon as that home responds.
+# postpone_missed_retries: after a long shutdown, Postfix would retry everything before the VPN is up and
+# bounce overdue mail. Prevent that by advancing the mtime of queue files (their next retry time) and of
+# flush(8) logs (retried when stale). meshd flushes a home's mail as soon as that home responds.
 postpone_missed_retries() {
 	unprivileged --reuid postfix --regid postfix --clear-groups env -C "$relay_queue" \
 		find deferred flush -type f -mmin +60 -exec touch -c -d '+15 minutes' {} +
@@ -371,7 +371,7 @@ flock 9
 [ ! -s "$pending_action" ] || { read -r action <"$pending_action" && rm "$pending_action"; }
 trap '[ $? = 0 ] || echo $action >"$pending_action"' EXIT
 
-# The driver detects a deleted queue by its new identity. Copying the queue preserves the identity.
+# A recreated queue gets a new random ID, so the driver can detect the deletion. A copied queue keeps its ID.
 has_queue || rm -f "$relay_queue/identity"
 
 # A reload is not enough: Postfix keeps deleted directories open, and proxymap(8) remembers missing tables.

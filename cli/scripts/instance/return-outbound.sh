@@ -2,11 +2,11 @@
 # shellcheck shell=sh source-path=SCRIPTDIR disable=SC2154 # meshctl sets the variables
 #
 # return-outbound.sh VPN_ADDRESS <DOMAINS: expires a blocked friend's queued outbound mail (SPEC 8.15), so
-# that Postfix bounces it instead of trying again. Holding it would not do: `meshctl queue release` would then
-# send a thief's spam.
+# that Postfix bounces it instead of retrying. If it were merely held, `meshctl queue release` could later
+# send spam from a compromised server.
 #
-# A message is the friend's if its sender is in one of the domains, which are separated by spaces, or if it
-# came from the address. Only the address identifies null-sender mail, and only the queue file records it.
+# A message belongs to the friend if its sender is in the space-separated DOMAINS or it came from VPN_ADDRESS.
+# Null-sender mail can be identified only by the client address in its queue file.
 set -eu
 # shellcheck source=../lib.sh
 . "$share/lib.sh"
@@ -23,7 +23,7 @@ is_friends_outbound_mail() {
 			END { exit !(is_outbound && is_friends) }'
 }
 
-# candidates: skips mail that is known to be waiting for a home, which may be thousands of messages.
+# candidates: prints the IDs of possible outbound mail, skipping the many messages deferred for a home.
 candidates() {
 	jq -r 'select(any(.recipients[].delay_reason; . == null or startswith("outbound: "))) | .queue_id'
 }

@@ -8,7 +8,7 @@ require_programs() {
 	require_program tincd tinc
 }
 
-# copy_host VPN_ADDRESS: copies that host's file, if the backup has one, and prints its name.
+# copy_host VPN_ADDRESS: copies the tinc host file from the backup, if present, and prints its name.
 copy_host() {
 	host_name=$(printf '%s' "$1" | tr : _)
 	cat "$tinc/hosts/$host_name" 2>>"$scratch/log" >"$directory/hosts/$host_name" && echo "$host_name"

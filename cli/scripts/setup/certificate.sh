@@ -6,10 +6,10 @@
 # never sees the key. meshd-certificate@NET.timer runs this script daily.
 set -eu
 part=certificate
-state=/var/lib/meshd-acme/$net # lego's account
+state=/var/lib/meshd-acme/$net # lego's account key and certificates
 
 RENEW_DAYS=20  # days before expiry; Let's Encrypt is moving to 45-day certificates
-GIVE_UP_DAYS=3 # then self-sign: some DANE senders reject expired certificates but accept self-signed ones
+GIVE_UP_DAYS=3 # then switch to a self-signed certificate, since some DANE senders reject expired ones
 
 write_options() {
 	[ ! -e "$acme_options" ] || return 0

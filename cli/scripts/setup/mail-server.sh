@@ -7,18 +7,18 @@
 #
 # To add a server, add a pattern to server_on, a name to one of the lists below, and a case to print_moves.
 
-WAIT_TRIES=150 # 0.2 s apart
+WAIT_TRIES=150 # polling attempts, 0.2 s apart
 BEST_MX_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
 
-# In the image, the operator chooses $chosen_server from these.
+# The choices for $chosen_server in the container image, where the server cannot be detected.
 CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'
 HOST_SERVERS='Postfix Exim Stalwart mox maddy other'
 chosen_server=''
 
 # --- Detection ---
 
-# has_system_postfix: succeeds if the system's default Postfix instance is configured. If setup installed
-# Postfix, it is not.
+# has_system_postfix: succeeds if the system's default Postfix instance is configured. A Postfix that setup
+# installed only for the relay does not count.
 has_system_postfix() {
 	[ -e "$postfix_config_dir/main.cf" ] || return
 	[ "$mta" != postfix ] || return 0

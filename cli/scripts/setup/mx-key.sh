@@ -7,7 +7,7 @@ set -eu
 part=mx-key
 next=$etc/mx-next.pem
 
-# The TTL is one minute, but some resolvers enforce a longer minimum.
+# How long a new key must be in DNS before use. The TTL is one minute, but some resolvers cache longer.
 ANNOUNCE_S=3600
 
 pin_of() {

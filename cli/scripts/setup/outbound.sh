@@ -227,7 +227,7 @@ advise_helo_spf() {
 	echo "  $(meshctl spf-line -- "$1" "$wanted")"
 }
 
-# A 1.1 exit greets with its name for every friend, so an SPF record there would let them all pass as us.
+# Version 1.1 exits use one HELO name for all friends, so an SPF record for it would let them send as us.
 advise_null_sender() {
 	status=$(query_meshd status || :)
 	for exit in $exits; do

@@ -52,7 +52,7 @@ require_free_loopback_port() {
 # 0, since such a port still works.
 advise_low_port() {
 	[ "$server_port" != 25 ] && has_high_port || return 0
-	[ "$missing" = no ] || [ "$check" = no ] || return 0 # the plan comes first
+	[ "$missing" = no ] || [ "$check" = no ] || return 0 # let a dry run finish its plan first
 	if loopback_port_is_taken; then
 		info "The relay needs port %s on 127.0.0.1, but another service is using it.
 			Move that service to a different port, then run this command again." "$LOOPBACK_PORT"

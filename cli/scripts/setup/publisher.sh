@@ -130,7 +130,7 @@ nsd_control() {
 configure_nsd() {
 	listen=
 	nsd_has_setting 'ip-address|interface' || choose_addresses "$nsd_file"
-	# shellcheck disable=SC2086 # split into words. At boot, the addresses may come after NSD
+	# shellcheck disable=SC2086 # split into words. ip-freebind lets NSD start before the network
 	[ -z "$addresses" ] || listen="$newline$shared_port_note
 	ip-freebind: yes$(printf '\n\tip-address: %s' $addresses)"
 	zones=$(for_each_pool "zone:

@@ -22,7 +22,7 @@ part=relay
 PORT_IS_CLOSED=3 # exit status of main: the relay is running, but mail cannot get through
 IMAGE_MANUAL=$datadir/doc/meshd/doc/how-to/container.md
 
-# --- Programs ---
+# --- Packages ---
 
 installed_packages() {
 	dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed //p'
@@ -313,8 +313,9 @@ move_server_behind_relay() {
 	[ "$server_port" = 25 ] || [ -n "${MESHD_PLAN:-}" ] || port_25_is_open ||
 		info "Port 25 is closed until the relay starts."
 	choose_server
-	[ "$server_port" = 25 ] || [ -e "$rollback_file" ] || update_rollback # moved before setup ran
-	# A relay that gets a mail server later can't add a domain while `home` still points to port 25.
+	# The server may have been moved before setup ran.
+	[ "$server_port" = 25 ] || [ -e "$rollback_file" ] || update_rollback
+	# If the relay predates the mail server, fix `home` first: `domain add` fails while it is port 25.
 	[ -n "$domains" ] || ! relay_is_set_up || update_home_setting
 	choose_domains
 	choose_certificate
@@ -340,7 +341,7 @@ update_home_setting() {
 	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule depends on the server's port
 }
 
-# --- The instance ---
+# --- The relay's Postfix instance ---
 
 require_free_outbound_port() {
 	[ "$outbound_limit" = 0 ] || [ -z "$(listeners_on $OUTBOUND_PORT)" ] ||
@@ -379,7 +380,7 @@ start_relay() {
 	wait_for_greeting
 }
 
-# --- Stopping with port 25 closed ---
+# --- Recovery if setup stops with port 25 closed ---
 
 has_relay_role() {
 	[ "$(meshctl --net "$net" config get relay 2>/dev/null)" = yes ]

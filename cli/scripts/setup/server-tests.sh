@@ -39,7 +39,7 @@ untested() {
 	[ -n "${MESHD_IN_DOCTOR:-}" ] || announce "Not tested: %s" "$(info "$@")"
 }
 
-# run_tests PORT: sets $report, to an empty object if the tests cannot run.
+# run_tests PORT: stores the test results in $report, or an empty object if the tests cannot run.
 run_tests() {
 	# shellcheck disable=SC2086 # split into words
 	report=$(test_server "$1" $domains) || report='{}'

@@ -68,7 +68,7 @@ has_sasl_plain() {
 	! in_image && [ -e "$1" ]
 }
 
-# postfix_conflicts: prints the parameters that an earlier smarthost may have left, and that override ours.
+# postfix_conflicts: prints parameters left over from an earlier smarthost that would override our settings.
 postfix_conflicts() {
 	for parameter in smtp_tls_wrappermode smtp_sasl_mechanism_filter smtp_sasl_tls_security_options \
 		smtp_sender_dependent_authentication sender_dependent_relayhost_maps \
@@ -83,12 +83,12 @@ postfix_conflicts() {
 	case $value in error* | *:?*) echo default_transport ;; esac
 }
 
-# The password's key is the bare address, because Postfix looks that up in every table before it tries the
-# relayhost, and a "static:" table would answer. undo.sh restores the saved values.
+# Key the password by the bare address. Postfix tries that key in every table before trying the relayhost, so
+# an existing "static:" table would otherwise win. undo.sh explains how to restore the saved values.
 print_postfix() {
 	file=$postfix_config_dir/smarthost
 	level=$(postfix_value smtp_tls_security_level)
-	has_word 'encrypt dane' "${level:-none}" || level=may # others skip TLS or need a CA certificate
+	has_word 'encrypt dane' "${level:-none}" || level=may # other levels skip TLS or need a CA
 	other_tables=$(postfix_value smtp_sasl_password_maps)
 	other_tables=$(printf '%s\n' "$other_tables" | sed "s|texthash:$file,* *||; s/'/'\\\\''/g")
 	conflicts=$(postfix_conflicts)
@@ -116,7 +116,7 @@ END
 	fi
 }
 
-# Debian's smarthost transport ignores the DKIM macros, so it gets the options from the usual transport.
+# Debian's smarthost transport ignores the DKIM macros, so copy the DKIM options from remote_smtp.
 print_exim_dkim() {
 	options='/^[.]ifdef DKIM_/,/^[.]endif/' transport=conf.d/transport/30_exim4-config_remote_smtp
 	echo "  sed -n '/^remote_smtp_smarthost:/,/^[a-z_]*:\$/p' exim4.conf.template |" \
@@ -180,8 +180,8 @@ warn_of_requiretls() {
 		to set TLS to \"Default\" when they compose a message."
 }
 
-# mox doesn't start with an address as Host, and bounces mail without Mechanisms. It delivers mail between
-# its own users over SMTP too, so the first route keeps that mail on this machine.
+# mox won't start if Host is an IP address, and bounces mail if Mechanisms is unset. It also uses SMTP for
+# mail between its own users, so the first route keeps that mail on this machine.
 print_mox() {
 	info "In each of your SPF records, insert \"?ip4:127.0.0.1\" after \"v=spf1\". It authorizes
 		nobody, but without it mox defers mail between your own users."

@@ -18,7 +18,7 @@ setpriv --reuid meshd-tinc --regid meshd-tinc --clear-groups test -r "$tinc/tinc
 		Make sure that this user exists (see meshd(8)) and can access /etc/tinc, then run:
 		  meshctl setup vpn" "$tinc/tinc.conf"
 
-# Networks and backups from version 1.1 have this line, which only root can run.
+# Remove this version 1.1 hook command, which requires root. Old backups contain it too.
 replace_line "$tinc/host-up" "systemctl try-reload-or-restart --no-block meshd@$net # a friend is back"
 
 tinc_needs_sandbox || exit 0

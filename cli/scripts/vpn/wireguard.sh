@@ -8,7 +8,7 @@
 # peer contacts us. `follow` therefore cycles through a silent peer's known hosts.
 
 KEEPALIVE_S=15 # keeps NAT mappings open and shows that the link is alive
-SILENT_ROUNDS=2 # `follow` runs, 10 s apart; a live link receives a keepalive in that time
+SILENT_ROUNDS=2 # runs of `follow` (10 s apart) without traffic before a link counts as down
 HANDSHAKE_AGE_MAX_S=180
 
 peers=$vpn_directory/peers
