@@ -232,7 +232,8 @@ def flood(lab):
         limit.count_kills(),
         "processes",
         at_most=0,
-        note=f"{sessions} concurrent sessions; {number(most.total())} MiB private; {accepted} messages accepted",
+        note=f"{sessions} concurrent sessions; {number(most.total())} MiB private; "
+        f"{accepted} messages accepted",
         profile=f"MiB: {profile(most)}",
         key="flood",
     )
