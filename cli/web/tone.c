@@ -3,9 +3,7 @@
 
 #include <string.h>
 
-#include "cli/i18n.h"
-#include "cli/render/text.h"
-#include "proto/util/alloc.h"
+#include "cli/render/headline.h"
 
 const char *state_tone(const char *state)
 {
@@ -16,19 +14,9 @@ const char *state_tone(const char *state)
 
 const char *headline_tone(const json_t *status)
 {
-	static const struct {
-		const char *state, *tone;
-	} tones[] = {
-	        {"mail_arrives", TONE_GOOD},
-	        {"relaying", TONE_GOOD},
-	        {"publishing", TONE_GOOD},
-	        {"untested", TONE_UNSURE},
-	        {"unconfigured", TONE_PLAIN},
-	};
+	enum exit_status severity = status_exit_status(status);
 
-	for (size_t i = 0; i < ARRAY_COUNT(tones); i++) {
-		if (strcmp(tones[i].state, field_text(status, "state")) == 0)
-			return tones[i].tone;
-	}
-	return TONE_BAD;
+	if (severity == EXIT_OK)
+		return TONE_GOOD;
+	return severity == EXIT_WARNING ? TONE_UNSURE : TONE_BAD;
 }
