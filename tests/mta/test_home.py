@@ -158,7 +158,7 @@ class TestOther(RecipientFileSuite):
         assert read(CONF) == original_configuration
         mta.setup("home", "127.0.0.1", "10025", "proxy")
         setting = f"mail.provider.test 25 pin {UNKNOWN_PIN}"
-        assert "goes to mail.provider.test, port 25" in mta.setup("home", *setting.split())
+        assert "delivered to mail.provider.test, port 25" in mta.setup("home", *setting.split())
         assert read(CONF) == f"{original_configuration}home {setting}\n"
         assert "No changes are needed" in mta.setup("home", *setting.split())
         mta.undo("home")
