@@ -2,6 +2,7 @@
 #include "cli/web/page.h"
 
 #include "cli/i18n.h"
+#include "cli/net_option.h"
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
@@ -209,7 +210,7 @@ void page_write_unavailable(FILE *out, const char *reason)
 	        _("Mail keeps flowing without meshd, but delivery is not monitored and routes are not "
 	          "updated."));
 	html_quotation(out, reason);
-	html(out, "<pre>%s\n  meshctl service restart meshd\n  meshctl doctor</pre></section>\n",
-	        _("To fix this, run:"));
+	html(out, "<pre>%s\n  %s service restart meshd\n  %s doctor</pre></section>\n",
+	        _("To fix this, run:"), net_option_command(), net_option_command());
 	write_footer(out);
 }

@@ -220,7 +220,7 @@ describe_rollback() {
 save_rollback() {
 	[ -n "$1" ] || die "Cannot write %s." "$rollback_file"
 	has_line "$journal_dir/$part" "notice$tab$rollback_file" || journal notice "$rollback_file"
-	setup_home="  meshctl setup home ${home_host:-localhost} 25$(home_options)"
+	setup_home="  $meshctl setup home ${home_host:-localhost} 25$(home_options)"
 	if home_is_relay || grep -q "${tab}home " "$journal_dir/$part" ||
 		echo "$1" | grep -qFx "$setup_home"; then
 		write_lines "$rollback_file" "$1"
