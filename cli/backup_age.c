@@ -23,13 +23,20 @@ static time_t modified_s(const struct paths *paths, const char *name)
 	return stat(path_join(paths->etc, name).text, &status) == 0 ? status.st_mtime : 0;
 }
 
-void backup_age_record(const struct paths *paths)
+bool backup_age_record(const struct paths *paths)
 {
+	bool is_first = modified_s(paths, BACKUP_DATE_FILE) == 0;
 	int fd = open(path_join(paths->etc, BACKUP_DATE_FILE).text,
 	        O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 
 	if (fd >= 0)
 		close(fd);
+	return is_first;
+}
+
+void backup_age_forget(const struct paths *paths)
+{
+	unlink(path_join(paths->etc, BACKUP_DATE_FILE).text);
 }
 
 void backup_age_print(const struct paths *paths)

@@ -9,8 +9,14 @@
 
 #include "cli/cli.h"
 
-/* Records that a backup is being made now. If that fails, the backup only looks older than it is. */
-void backup_age_record(const struct paths *paths);
+/*
+ * Records that a backup is being made now. If that fails, the backup only looks older than it is.
+ * Returns true if this is the first one.
+ */
+bool backup_age_record(const struct paths *paths);
+
+/* Removes the record, for when the first backup fails. */
+void backup_age_forget(const struct paths *paths);
 
 /* Prints the date of the backup that is unpacked at `paths`. */
 void backup_age_print(const struct paths *paths);

@@ -180,7 +180,7 @@ enum exit_status command_backup(struct cli *cli)
 
 	if (!check_member(cli))
 		return EXIT_FAILED;
-	backup_age_record(&cli->paths);
+	bool is_first = backup_age_record(&cli->paths);
 	bool is_packed = pack(&cli->paths, &tar, &has_vpn);
 	struct bytes archive = bytes_of(tar.output, tar.output_length);
 
@@ -193,6 +193,8 @@ enum exit_status command_backup(struct cli *cli)
 		status = write_to_pipe(archive, has_vpn);
 	else
 		status = write_to_file(name, archive, has_vpn);
+	if (status != EXIT_OK && is_first)
+		backup_age_forget(&cli->paths);
 	free(tar.output);
 	return status;
 }

@@ -126,6 +126,7 @@ def test_version_1_backup_is_dated_by_file_times(server, archive, new):
 
 
 def test_warns_when_change_outdates_backup(server, archive):
+    assert server.run("backup", f"{archive}/missing/file")[0] != 0
     assert "out of date" not in server.ok("domain", "add", "luz.example")
     assert "out of date" not in server.ok("backup", archive) + server.ok("config", "get", "name")
     for line in ("domain add tienda.example", "config set alert_to luz@other.example"):
