@@ -125,7 +125,12 @@ static void write_cause(FILE *out, const json_t *event, const json_t *status)
 		return;
 	}
 	snprintf(title, sizeof title, "%s", _(template.headline != NULL ? template.headline : template.text));
-	title[strcspn(title, ".:")] = '\0';
+	for (char *at = title; (at = strpbrk(at, ".:")) != NULL; at++) {
+		if (strchr(" \n", at[1]) != NULL) { /* ends a clause, unlike the dot in "meshd.conf" */
+			*at = '\0';
+			break;
+		}
+	}
 
 	json_t *values = title_values_new(title, event, status);
 	char *text = fill_template(title, values);
