@@ -194,7 +194,7 @@ static const struct command {
         {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},
         {"find", 1, 1, run_members},
-        {"parting", 1, 1, run_friend_removal},
+        {"friend-removal", 1, 1, run_friend_removal},
         {"routes", 0, 0, run_routes},
         {"queue", 0, 0, run_queue},
         {"ask-queues", 0, 1, run_ask_queues},

@@ -83,7 +83,7 @@ static json_t *member_object(const struct member_view *member)
 	set_flag(object, "requests_friendship", member->requests_friendship);
 	set_flag(object, "in_grace_period", member->in_grace_period);
 	set_count(object, "delivered_messages", member->delivered_messages);
-	set_flag(object, "brings_no_mail", member->delivers_no_mail);
+	set_flag(object, "delivers_no_mail", member->delivers_no_mail);
 	if (member->listed != NULL)
 		set_address(object, "listed_address", &member->listed->address);
 	if (member->last_seen_age_s >= 0)
@@ -391,7 +391,7 @@ static json_t *relay_path_object(
 	if (relay->queue_lifetime_s != 0)
 		set_count(object, "queue_lifetime_s", relay->queue_lifetime_s);
 	set(object, "days", relay_days(node, relay->relay->key));
-	set_flag(object, "brings_no_mail", relay->missed > 0);
+	set_flag(object, "delivers_no_mail", relay->missed > 0);
 	if (relay->failure != NULL) {
 		json_t *failure = json_object();
 

@@ -83,7 +83,7 @@ static json_t *query_friend_removal(const struct cli *cli, const uint8_t key[KEY
 	struct key_text text = key_text(key);
 	json_t *answer;
 
-	if (client_call(cli, "parting", 1, (char *[]){text.text}, &answer) == EXIT_OK)
+	if (client_call(cli, "friend-removal", 1, (char *[]){text.text}, &answer) == EXIT_OK)
 		return answer;
 	json_decref(answer);
 	return NULL;

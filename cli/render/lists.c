@@ -80,7 +80,7 @@ static void print_member(FILE *out, const json_t *member, double total)
 	fprintf(out, "%s%s" STYLE_END, relation_style(member), relation_text(member));
 	if (field_flag(member, "offers_relay"))
 		fputs(", relay", out);
-	if (field_flag(member, "brings_no_mail"))
+	if (field_flag(member, "delivers_no_mail"))
 		fprintf(out, ", %s", _("not delivering any mail"));
 	if (field_flag(member, "is_publisher"))
 		fprintf(out, ", %s", _("publisher"));

@@ -90,7 +90,7 @@ static const struct metric {
                 "Real messages delivered by the relay in the last 30 days."},
         {RELAY, "relay_queue_lifetime_seconds", "queue_lifetime_s", NULL,
                 "Queue lifetime reported by the relay."},
-        {RELAY, "relay_brings_no_mail", "brings_no_mail", NULL,
+        {RELAY, "relay_delivers_no_mail", "delivers_no_mail", NULL,
                 "1 if real mail is arriving only via other relays."},
         {RELAY, "relay_failure_state", "failure.outcome", current_state_only,
                 "Why the last test message via the relay failed."},

@@ -175,7 +175,7 @@ def test_warns_about_dependencies_on_friend(server, daemon, key_line_of, verb):
     records = [{"host": "mx.luz.example", "address": each} for each in ("203.0.113.11", "2001:db8::11")]
     daemon.answer_to("reload", {})
     daemon.answer_to("routes", [])
-    daemon.answer_to("parting", {"is_only_relay": True, "is_only_link": True, "records": records})
+    daemon.answer_to("friend-removal", {"is_only_relay": True, "is_only_link": True, "records": records})
     daemon.answer_to("queue", [{"relay": {"key": line.split()[2]}, "count": 7}])
     daemon.answer_to("ask-queues", {"id": 1, "queues": []})
     output = " ".join(server.ok("friend", verb, "ana").split())
@@ -184,7 +184,7 @@ def test_warns_about_dependencies_on_friend(server, daemon, key_line_of, verb):
     assert "ana has 7 messages queued for you" in output and "bounces" not in output
 
     server.ok("friend", "add", "--allow", line)
-    daemon.answer_to("parting", {"records": [{**records[0], "is_needed": True}]})
+    daemon.answer_to("friend-removal", {"records": [{**records[0], "is_needed": True}]})
     assert "first add another relay's address" in " ".join(server.ok("friend", verb, "ana").split())
 
 

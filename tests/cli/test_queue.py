@@ -160,7 +160,7 @@ def test_remove_counts_only_real_mail_that_is_still_queued(server, daemon, key_l
     daemon.answer_to("queue", [*others, counted("a.example", None, 1), counted("luz.example", ana, 1)])
     canary = listing(ana, message("1", "mesh-canary@luz.example"))
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary]})
-    daemon.answer_to("parting", {})
+    daemon.answer_to("friend-removal", {})
     output = server.ok("friend", "remove", "ana")
     assert "1 message queued here for ana" in output and "queued for you" not in output
     assert "New mail for a.example is now deferred" in output and "rosa.example" not in output

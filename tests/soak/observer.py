@@ -99,7 +99,7 @@ class Observer:
             pid=self._c.pid(home, MESHD),
             delivered={path["name"]: path["messages"] for path in status["relay_paths"]},
             trusts_liar=bool(liar and liar["state"] == "verified" and liar["in_dns"]),
-            flags_liar=bool(liar and liar["brings_no_mail"]),
+            flags_liar=bool(liar and liar["delivers_no_mail"]),
         )
 
     def try_to_relay(self, name):

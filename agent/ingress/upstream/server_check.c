@@ -119,6 +119,7 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 		json_t *external = test_postmaster(ingress, domains[i], true);
 		json_t *trusted = test_postmaster(ingress, domains[i], false);
 
+		/* "stranger" is the external client. Saved baselines (port-25.json) use this key. */
 		json_array_append_new(results, json_pack("{s:s, s:o, s:o}", "domain", domains[i], "stranger",
 		                                       external, "postmaster", trusted));
 	}

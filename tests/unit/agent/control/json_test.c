@@ -110,7 +110,7 @@ static void status_of_healthy_home(void **state)
 	        " 'public_address': '198.51.100.1', 'outside_mail_age_s': '-',"
 	        "  'name_servers': 2, 'standing': '*', 'is_left_out': false, 'state': 'verified', "
 	        "'canary_age_s': '*',"
-	        "  'messages': '*', 'brings_no_mail': false, 'failure': '-',"
+	        "  'messages': '*', 'delivers_no_mail': false, 'failure': '-',"
 	        "  'days': [{'time': 1799452800, 'messages': 11, 'canary_hours': 1}, {'messages': 12}]},"
 	        " {'name': 'eva', 'days': []}]}");
 	expect(LUZ, "why", "['luz.test']",
@@ -191,7 +191,7 @@ static void member_includes_card_and_relationship_fields(void **state)
 	        "false,"
 	        " 'offers_relay': true, 'is_publisher': true, 'serves_us': true, 'requests_friendship': "
 	        "false,"
-	        " 'in_grace_period': false, 'delivered_messages': 0, 'brings_no_mail': false, 'has_card': "
+	        " 'in_grace_period': false, 'delivered_messages': 0, 'delivers_no_mail': false, 'has_card': "
 	        "true,"
 	        " 'listed_address': '10.66.0.1', 'heard_age_s': '*', 'software': '*', 'public4': '*',"
 	        " 'has_dynamic_address': false, 'vpn_key': '-', 'domains': [],"

@@ -11,7 +11,7 @@
 
 #define TARGET "169.254.25.25"
 #define PUBLIC "203.0.113.5"
-#define STRANGER "192.0.2.9"
+#define EXTERNAL "192.0.2.9"
 #define CLIENT "198.51.100.7"
 
 static const struct exchange_result refused = {.failure = FAILURE_CONNECTION_REFUSED};
@@ -45,7 +45,7 @@ static void search_with(enum upstream_family family, const struct exchange_resul
 {
 	static const char *const own[] = {"127.0.0.1", "::1", "10.0.0.5", "fe80::1", "fd00::5", PUBLIC,
 	        "2001:db8::5", "10.0.0.5", TARGET, "fd42:6d65:7368:ffff::25"};
-	const struct address stranger = address_of(STRANGER);
+	const struct address external = address_of(EXTERNAL);
 	struct prefix prefixes[ARRAY_COUNT(own)];
 	struct upstream_addr_search search;
 	struct upstream_route route;
@@ -56,9 +56,9 @@ static void search_with(enum upstream_family family, const struct exchange_resul
 	tried[0] = '\0';
 	upstream_addr_search_init(&search, &upstream_addr, family, &settings,
 	        (struct local_networks){prefixes, ARRAY_COUNT(own)});
-	while (upstream_addr_search_next(&search, &stranger, &route)) {
+	while (upstream_addr_search_next(&search, &external, &route)) {
 		length += snprintf(tried + length, sizeof tried - (size_t)length, "%s%s ",
-		        address_compare(&route.source, &stranger) == 0 ? "" : "+",
+		        address_compare(&route.source, &external) == 0 ? "" : "+",
 		        address_text(&route.server).text);
 		upstream_addr_search_record(&search, &route, *results);
 		results += results[1] != NULL;
