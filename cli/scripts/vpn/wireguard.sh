@@ -46,7 +46,7 @@ create() (
 	mkdir -p "$peers"
 	secret=$(wg genkey)
 	cat >"$vpn_directory/interface" <<-END
-		# Made by meshctl init. It is written anew for each friend, from the files in $vpn_directory.
+		# Made by meshctl init. Regenerated for each new friend from the files in $vpn_directory.
 		[Interface]
 		PrivateKey = $secret
 		ListenPort = 655
