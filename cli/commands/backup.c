@@ -368,9 +368,9 @@ static void print_contents(const struct backup_file *backup)
 	print("%s\n", settings->domain_count > 0 ? _("Domains:") : _("Domains: none"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
 		print("  %s\n", settings->domains[i].text);
-	print("%s", _("Repeat any later changes right after restoring. Until then, a friend you have\nsince "
-	              "blocked can read your mail again, and mail for a newer domain is deferred\nand "
-	              "eventually bounces.\n"));
+	print("%s", _("Repeat any later changes right after restoring. Until then, a friend you have\n"
+	              "since blocked can read your mail again, and mail for a newer domain is deferred\n"
+	              "and eventually bounces.\n"));
 }
 
 /* Reconnects standard input to the terminal if the backup was piped in. Returns false without a terminal. */

@@ -114,8 +114,9 @@ static bool is_routed_through_vpn(const struct address *peer, const struct addre
 /* Shows the key, because any member can choose any name. On a terminal, asks for confirmation. */
 static bool confirm_key(const struct keyline *line)
 {
-	print(_("%s has the VPN address %s and this key:\n  %s\n"), line->name,
-	        address_text(&line->address).text, key_text(line->key).text);
+	print(_("%s has the VPN address %s and this key:\n"
+	        "  %s\n"),
+	        line->name, address_text(&line->address).text, key_text(line->key).text);
 	return !isatty(STDIN_FILENO) || output_is_json() ||
 	       confirm(_("Anyone can use that name. Does the key match your friend's key line?"), "");
 }

@@ -653,7 +653,8 @@ enum exit_status command_init(struct cli *cli)
 		        _("only root can write to %s"), cli->paths.etc);
 	for (size_t i = 0; i < ARRAY_COUNT(groups); i++) {
 		if (getgrnam(groups[i]) == NULL && !is_test(cli))
-			return fail(_("To create it, run:\n  systemd-sysusers"),
+			return fail(_("To create it, run:\n"
+			              "  systemd-sysusers"),
 			        _("the group %s does not exist"), groups[i]);
 	}
 	return exists ? complete_member(cli) : create_member(cli);

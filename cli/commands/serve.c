@@ -158,8 +158,9 @@ enum exit_status command_serve(struct cli *cli)
 		return fail(_("Choose another port:\n"
 		              "  meshctl serve PORT"),
 		        _("cannot listen on port %u: %s"), (unsigned)port, strerror(errno));
-	print(_("Status page: http://127.0.0.1:%u/\nMetrics: http://127.0.0.1:%u/metrics\n"), (unsigned)port,
-	        (unsigned)port);
+	print(_("Status page: http://127.0.0.1:%u/\n"
+	        "Metrics: http://127.0.0.1:%u/metrics\n"),
+	        (unsigned)port, (unsigned)port);
 	print_json(json_pack("{s:i}", "port", port));
 	fflush(stdout);
 

@@ -103,7 +103,9 @@ static enum exit_status fail_unknown_address(const char *address, const char *do
 {
 	char remedy[1024];
 
-	snprintf(remedy, sizeof remedy, _("To find mail from that address, run:\n  meshctl trace %s"),
+	snprintf(remedy, sizeof remedy,
+	        _("To find mail from that address, run:\n"
+	          "  meshctl trace %s"),
 	        address);
 	return fail_as(
 	        ERROR_NOT_FOUND, remedy, _("no member has added %s, so no relay accepts its mail"), domain);
@@ -143,7 +145,8 @@ enum exit_status command_why(struct cli *cli)
 	}
 	report_domain(cli, view);
 	if (strchr(cli->argv[0], '@') != NULL)
-		print(_("\nThis applies to the whole domain. To find a message, run:\n  meshctl trace %s\n"),
+		print(_("\nThis applies to the whole domain. To find a message, run:\n"
+		        "  meshctl trace %s\n"),
 		        cli->argv[0]);
 	return EXIT_OK;
 }

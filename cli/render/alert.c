@@ -223,7 +223,9 @@ static void print_recovery(FILE *out, const json_t *view)
 	json_t *headline = status_headline_new(view);
 
 	fprintf(out, "%s\n\n", _("Problem resolved"));
-	fprintf(out, _("Current status:\n  %s\n"),
+	fprintf(out,
+	        _("Current status:\n"
+	          "  %s\n"),
 	        json_is_string(headline) ? json_string_value(headline) : "");
 	json_decref(headline);
 }
@@ -248,6 +250,7 @@ void render_alert(FILE *out, const json_t *view)
 	fputc('\n', out);
 	print_wrapped_with(out, 0,
 	        _("Sent by %s. For safety, alerts never quote replies from other servers. For full details, "
-	          "log in and run:\n  meshctl status"),
+	          "log in and run:\n"
+	          "  meshctl status"),
 	        field_text(view, "name"));
 }

@@ -34,14 +34,15 @@ static const struct code_text role_texts[] = {
 
 /* The operator's next step. %s is the time to wait in "wait-" steps, and the parent zone otherwise. */
 static const struct code_text step_texts[] = {
-        {"pending", N_("The name servers for %s have not responded yet. If this persists, run:\n  meshctl "
-                       "doctor")},
+        {"pending", N_("The name servers for %s have not responded yet. If this persists, run:\n"
+                       "  meshctl doctor")},
         {"lookup-failed", N_("This server cannot validate the DS records in %s. Don't change them until it "
                              "can. Check the clock, the resolver and the dns-root-data package.")},
         {"parent-unsigned", N_("%s is not signed, so senders cannot verify the relays with DANE. Ask its "
                                "owner to enable DNSSEC at the registrar.")},
-        {"repair-servers", N_("Don't add any records to %s until every name server is OK. On each failing "
-                              "server, run:\n  {remote}meshctl doctor")},
+        {"repair-servers",
+                N_("Don't add any records to %s until every name server is OK. On each failing server, run:\n"
+                   "  {remote}meshctl doctor")},
         {"turn-on",
                 N_("All name servers are OK. To enable DNSSEC and DANE for all members, each publisher runs "
                    "this command and sends their DS record to whoever manages %s. All of the records must be "
@@ -52,7 +53,8 @@ static const struct code_text step_texts[] = {
         {"wait-to-add-ns", N_("Don't add this server's NS record yet. The other name servers and resolvers "
                               "need time to pick up its key. Run this command again in %s.")},
         {"add-ns", N_("The new name server can now be added to %s. To see its records, run this on its "
-                      "publisher:\n  {remote}meshctl setup publisher")},
+                      "publisher:\n"
+                      "  {remote}meshctl setup publisher")},
         {"wait-to-remove-ds",
                 N_("Resolvers may still query a former name server. Keep it running, keep its DS record, and "
                    "run this command again in %s. If the server was stolen, delete its DS record now.")},

@@ -20,8 +20,9 @@ static void print_offer(FILE *out, const json_t *view)
 	if (field_equals(view, "names", "untested"))
 		print_indented(out, INDENT, _("The PTR record and HELO name have not been tested yet."));
 	if (!field_flag(view, "carries_bounces"))
-		print_indented(
-		        out, INDENT, _("To relay your friends' bounces too, run:\n  meshctl setup exit"));
+		print_indented(out, INDENT,
+		        _("To relay your friends' bounces too, run:\n"
+		          "  meshctl setup exit"));
 }
 
 static void print_sender(FILE *out, const json_t *sender, long long limit)

@@ -94,15 +94,17 @@ static void print_member(FILE *out, const json_t *member, double total)
 	print_contact(out, member);
 	print_queue_level(out, field_object(member, "queue"));
 	if (field_flag(member, "is_behind_nat"))
-		fprintf(out, "  %s\n", _("You are both behind NAT. For the fix, run:\n    meshctl status"));
+		fprintf(out, "  %s\n",
+		        _("You are both behind NAT. For the fix, run:\n"
+		          "    meshctl status"));
 	else if (is_friend && !field_flag(member, "connected") && field_flag(member, "names_us"))
 		fprintf(out, "  %s\n",
-		        _("They have added your key line. If their server is up, run on both servers:\n    "
-		          "meshctl doctor"));
+		        _("They have added your key line. If their server is up, run on both servers:\n"
+		          "    meshctl doctor"));
 	else if (is_friend && !field_flag(member, "connected"))
 		fprintf(out, "  %s\n",
-		        _("They may not have added your key line. If they have, run on both servers:\n    "
-		          "meshctl doctor"));
+		        _("They may not have added your key line. If they have, run on both servers:\n"
+		          "    meshctl doctor"));
 }
 
 /* Prints the publishers. The operator has to trust them, since they could redirect all mail through DNS. */
@@ -110,8 +112,8 @@ static void print_publishers(FILE *out, const json_t *members)
 {
 	const char *separator = ": ";
 
-	fputs(_("\nAnyone with access to your registrar account could redirect all your mail,\nand so could "
-	        "a pool's publishers"),
+	fputs(_("\nAnyone with access to your registrar account could redirect all your mail,\n"
+	        "and so could a pool's publishers"),
 	        out);
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
@@ -176,7 +178,9 @@ static void print_queued_messages(FILE *out, const json_t *entry)
 	size_t first = count > QUEUED_SHOWN_MAX ? count - QUEUED_SHOWN_MAX : 0;
 
 	if (first > 0 && !field_equals(entry, "domain", ""))
-		fprintf(out, _("  Showing only the newest messages. For more, run:\n    meshctl trace %s\n"),
+		fprintf(out,
+		        _("  Showing only the newest messages. For more, run:\n"
+		          "    meshctl trace %s\n"),
 		        field_word(entry, "domain"));
 	for (size_t i = first; i < count; i++) {
 		const json_t *message = json_array_get(messages, i);

@@ -69,7 +69,8 @@ struct outage_sentence rescue_sentence(const json_t *view)
 		        field_object(json_array_get(domains, i), "diagnosis"), "code", "mta_down");
 	if (is_useful)
 		snprintf(sentence.text, sizeof sentence.text, "%s",
-		        _("To read queued mail in the meantime:\n  meshctl rescue Maildir"));
+		        _("To read queued mail in the meantime:\n"
+		          "  meshctl rescue Maildir"));
 	return sentence;
 }
 

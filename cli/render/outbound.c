@@ -58,8 +58,8 @@ static void add_last_message(json_t *lines, const json_t *outbound)
 		                ago(outbound, "login_age_s").text),
 		        NULL);
 	else
-		add_sentence(lines,
-		        _("No mail sent yet. To see the settings it needs, run:\n  meshctl setup outbound"));
+		add_sentence(lines, _("No mail sent yet. To see the settings it needs, run:\n"
+		                      "  meshctl setup outbound"));
 }
 
 static void add_recent_mail(json_t *lines, const json_t *outbound)

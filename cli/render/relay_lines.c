@@ -50,7 +50,8 @@ static void print_withdrawal_note(FILE *out, const json_t *view, const json_t *r
 		fprintf(out, _("Withdrawn from DNS: %s.\n"), code_text_get(problems, standing));
 	else
 		fprintf(out,
-		        _("Currently, %s.\n  It stays in DNS because most of your relays are failing.\n"),
+		        _("Currently, %s.\n"
+		          "  It stays in DNS because most of your relays are failing.\n"),
 		        code_text_get(problems, standing));
 }
 

@@ -48,8 +48,9 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 	        ngettext("%lld message is in quarantine.\n", "%lld messages are in quarantine.\n",
 	                (unsigned long)count),
 	        count);
-	fputs(_("To see the list or deliver a message, run as root:\n  meshctl quarantine list\n  meshctl "
-	        "quarantine release ID\n\n"),
+	fputs(_("To see the list or deliver a message, run as root:\n"
+	        "  meshctl quarantine list\n"
+	        "  meshctl quarantine release ID\n\n"),
 	        out);
 	fprintf(out,
 	        ngettext("Messages are deleted after %lld day. This notice is sent at most once a day.\n",
@@ -105,8 +106,8 @@ void render_doctor(FILE *out, const json_t *view)
 
 	if (json_array_size(json_object_get(view, "facts")) == 0)
 		fprintf(out, "%s\n",
-		        _("The system checks found no problems. For the state of your mail, run:\n  meshctl "
-		          "status"));
+		        _("The system checks found no problems. For the state of your mail, run:\n"
+		          "  meshctl status"));
 	for (size_t i = 0; i < json_array_size(findings); i++) {
 		if (i > 0 || json_array_size(json_object_get(view, "facts")) == 0)
 			fputc('\n', out);
@@ -246,14 +247,17 @@ static void print_pool_migration(FILE *out, const json_t *view)
 			continue;
 		if (field_flag(mx, "is_pool_ready"))
 			fprintf(out,
-			        _("\nThe pool %s is ready.\nReplace the MX record that points to %s with:\n  "
-			          "%s. MX %lld %s.\nKeep the old name's A records for two more days.\n"),
+			        _("\nThe pool %s is ready.\n"
+			          "Replace the MX record that points to %s with:\n"
+			          "  %s. MX %lld %s.\n"
+			          "Keep the old name's A records for two more days.\n"),
 			        pool, field_word(mx, "host"), field_word(domain, "domain"),
 			        field_integer(mx, "preference"), field_word(view, "mx"));
 		else
 			fprintf(out,
-			        _("\nThe pool %s is not ready yet for %s.\nTo publish it, run this on two "
-			          "relays:\n  {remote}meshctl setup publisher\n"),
+			        _("\nThe pool %s is not ready yet for %s.\n"
+			          "To publish it, run this on two relays:\n"
+			          "  {remote}meshctl setup publisher\n"),
 			        pool, field_word(domain, "domain"));
 	}
 }
@@ -305,8 +309,9 @@ static void print_mx_details(FILE *out, const json_t *view)
 		has_static_mx |= field_object(domain, "static_mx") != NULL;
 		if (field_equals(domain, "state", "verified") && !field_equals(domain, "preferred_mx", ""))
 			fprintf(out,
-			        _("\nMail for %s uses your relays only while %s is down.\nBefore changing "
-			          "that, run:\n  meshctl why %s\n"),
+			        _("\nMail for %s uses your relays only while %s is down.\n"
+			          "Before changing that, run:\n"
+			          "  meshctl why %s\n"),
 			        name, field_word(domain, "preferred_mx"), name);
 	}
 	if (!has_static_mx || !field_equals(view, "pool", ""))
@@ -314,8 +319,8 @@ static void print_mx_details(FILE *out, const json_t *view)
 	fprintf(out, "\n%s\n", _("You maintain the addresses of your MX host by hand."));
 	if (json_array_size(json_object_get(view, "relay_paths")) != 1) /* a pool needs two publishers */
 		print_wrapped(out, 0,
-		        _("A pool would keep them up to date. To start one, every member runs:\n  meshctl "
-		          "config set pool NAME"));
+		        _("A pool would keep them up to date. To start one, every member runs:\n"
+		          "  meshctl config set pool NAME"));
 }
 
 /* Lists the parties that could intercept or block all mail, however many relays we have (SPEC 16.1). */

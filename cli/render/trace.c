@@ -70,7 +70,10 @@ static void print_message(FILE *out, const json_t *message)
 		fprintf(out, "%*s%s\n", INDENT, "", cause);
 	print_quotation(out, INDENT, field_text(message, "reply"));
 	if (strcmp(state, "quarantined") == 0)
-		fprintf(out, _("  To read it, run:\n    meshctl quarantine show %s\n"), command_word(id));
+		fprintf(out,
+		        _("  To read it, run:\n"
+		          "    meshctl quarantine show %s\n"),
+		        command_word(id));
 }
 
 void render_unanswered(FILE *out, const json_t *view)

@@ -104,7 +104,9 @@ static void print_old_mx(FILE *out, const json_t *own)
 	        _("Senders will use the old host until the TTL (%s) expires. Keep its address and port 25 "
 	          "working until then."),
 	        age_text(field_integer(own, "mx_ttl_s")).text);
-	fprintf(out, "%s\n", _("Before and after deleting the record, run:\n  meshctl doctor"));
+	fprintf(out, "%s\n",
+	        _("Before and after deleting the record, run:\n"
+	          "  meshctl doctor"));
 }
 
 static void print_claim(FILE *out, const char *domain, const json_t *claim)
@@ -116,8 +118,10 @@ static void print_claim(FILE *out, const char *domain, const json_t *claim)
 	if (!field_equals(claim, "status", "on_hold"))
 		return;
 	snprintf(remedy, sizeof remedy,
-	        _("Wait up to four hours or, if you are sure that the domain has moved, run:\n  meshctl "
-	          "route add %s %s\nOnce its mail has been delivered, run:\n  meshctl route remove %s"),
+	        _("Wait up to four hours or, if you are sure that the domain has moved, run:\n"
+	          "  meshctl route add %s %s\n"
+	          "Once its mail has been delivered, run:\n"
+	          "  meshctl route remove %s"),
 	        domain, field_word(field_object(claim, "member"), "name"), domain);
 	print_indented(out, 2, remedy);
 }
