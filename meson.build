@@ -37,7 +37,7 @@ msgpack = dependency('msgpack-c', 'msgpack')
 jansson = dependency('jansson', version: '>=2.11')
 cmocka = dependency('cmocka', required: get_option('tests'))
 
-# The paths that differ between systems. C gets those that it needs by -D, and the scripts get paths.sh.
+# System-specific paths, passed to C as -D macros and to scripts through paths.sh.
 paths = {}
 foreach name : ['bindir', 'sbindir', 'datadir', 'localedir']
   paths += {name: get_option('prefix') / get_option(name)}
@@ -55,7 +55,7 @@ subdir('cli')
 subdir('doc')
 subdir('po')
 
-# Drivers, scripts and catalogues in one directory. Tests and the demo point MESHD_SHARE at it.
+# Collect drivers, scripts and catalogs in one directory, which the tests and the demo use as MESHD_SHARE.
 share_dir = meson.project_build_root() / 'share'
 custom_target('share', output: 'share.stamp', build_by_default: true, build_always_stale: true,
   depends: catalogues,

@@ -1,4 +1,4 @@
-# meshctl edits the configuration itself, and queries meshd for all state. Tests link the library.
+# meshctl edits the configuration directly and queries meshd for all state. Tests link the library.
 cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73'),
   dependency('intl')]
 
@@ -99,7 +99,7 @@ install_data('completion.bash', rename: 'meshctl',
 install_data('completion.zsh', rename: '_meshctl',
   install_dir: get_option('datadir') / 'zsh/vendor-completions')
 
-# The scripts that root runs.
+# Scripts run as root.
 configure_file(input: 'paths.sh.in', output: 'paths.sh', configuration: paths,
   install: true, install_dir: get_option('datadir') / 'meshd')
 install_subdir('scripts', install_dir: get_option('datadir') / 'meshd', strip_directory: true)

@@ -123,8 +123,8 @@ static void merge_queue(json_t *summary, const json_t *queue)
 		json_t *entry = json_array_get(summary, i);
 		const json_t *listed = json_object_get(entry, "messages");
 		/*
-		 * The count is 0 if the entry was just added, or if the relay only reported a failed probe of
-		 * our home.
+		 * An entry has no message count if the loop above created it, or if it exists only to report
+		 * that the relay's probe of our mail server failed.
 		 */
 		bool has_count = field_integer(entry, "count") > 0;
 

@@ -1,4 +1,4 @@
-# The documents keep their places relative to each other, so that their links work.
+# Preserve the source layout so that relative links work.
 install_subdir('.', install_dir: get_option('datadir') / 'doc/meshd/doc', strip_directory: true,
   exclude_files: ['meson.build'])
 install_data('../README.md', '../README.es.md', '../SECURITY.md', '../SPEC.md', '../CONTRIBUTING.md',

@@ -1,2 +1,2 @@
-# Message catalogues of meshctl and its scripts. dev/translations extracts the messages.
+# Message catalogs for meshctl and its scripts. dev/translations extracts the messages.
 catalogues = import('i18n').gettext('meshd')[0]

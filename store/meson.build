@@ -1,4 +1,4 @@
-# Files on disk, shared by the programs: configuration, key and the LMDB cache.
+# File handling shared by all programs: configuration, keys and the state DB.
 libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
 store_lib = static_library('store',

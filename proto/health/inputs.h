@@ -167,7 +167,7 @@ struct health_timer {
 	uint64_t generation; /* input generation at the last check */
 };
 
-/* Returns true if the check may run again. `now_ms` is monotonic. */
+/* Returns true if the minimum interval between checks has passed. `now_ms` is monotonic. */
 static inline bool health_timer_is_due(
         const struct health_timer *timer, const struct health_inputs *inputs, int64_t now_ms)
 {

@@ -388,7 +388,7 @@ static bool has_glue(const struct builder *builder, const char *host)
 	return false;
 }
 
-/* Adds the relays' host names, and SRV records for those with the greatest shares (trust_graph.h). */
+/* Adds the relays' host names, and SRV records for the most trusted relays (trust_graph.h). */
 static void add_hosts(struct builder *builder)
 {
 	const struct zone_view *view = builder->view;

@@ -36,10 +36,10 @@ enum upstream_addr_state {
 struct upstream_addr {
 	enum upstream_addr_state state;
 	struct reason reason;            /* why there was no greeting */
-	struct address address;          /* the last direct address, or a guess; length 0: none */
+	struct address address;          /* last to work without a proxy, else first candidate, or empty */
 	bool is_forwarded;               /* reached through DNAT or routing, not on the host itself */
 	struct address proxy;            /* the proxy's address, for UPSTREAM_ADDR_PROXY */
-	struct address last_good_client; /* last real client greeted at `address`; length 0: none */
+	struct address last_good_client; /* last real client greeted at `address`, or empty */
 };
 
 /* Source and destination of a connection. If `source` is empty, the kernel chooses it. */

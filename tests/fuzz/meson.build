@@ -1,4 +1,4 @@
-# Fuzz targets; see fuzz.h. With clang and -Dfuzz=true they are libFuzzer's, which dev/fuzz runs. Every build
+# Fuzz targets; see fuzz.h. With clang and -Dfuzz=true they link against libFuzzer, for dev/fuzz. Every build
 # replays the corpus.
 simulated_crypto = [
   'crypto_aead_chacha20poly1305_ietf_decrypt',

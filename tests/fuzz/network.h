@@ -32,5 +32,5 @@ struct servers {
  */
 void network_run_job(const struct servers *servers, job_fn *job, enum job type, const char *request);
 
-/* Runs a tool of script_tools.h, and checks that it prints only lines of printable ASCII. */
+/* Runs a tool from script_tools.h and checks that it prints only lines of printable ASCII. */
 void network_run_tool(const struct servers *servers, const char *name, const char *request);

@@ -171,7 +171,7 @@ static bool is_former_relay_of(const struct node *relay, const struct node *memb
 	       member->friends[relay->index] && !member->denies[relay->index];
 }
 
-/* Returns how many relays the member has at most: working, broken or Byzantine. */
+/* Returns an upper bound on the member's relay count, including broken and Byzantine relays. */
 static unsigned count_relays(const struct world *world, const struct node *member)
 {
 	unsigned count = count_byzantine_friends(world, member);

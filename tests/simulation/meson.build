@@ -59,6 +59,6 @@ test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1'
 test('simulator-short', fresh, args: [simulator, '--seeds', '4', '--days', '0.25', '--partial'],
   suite: 'simulation', timeout: 300)
 test('simulator-sabotage', fresh, args: [simulator, '--sabotage', 'all'], suite: 'simulation', timeout: 600)
-# It runs two seeds at a time.
+# This test runs two seeds at a time.
 test('simulator-seeds', fresh, args: [simulator, '--plan', files('seeds.txt')],
   suite: 'simulation', is_parallel: false, timeout: 1200)

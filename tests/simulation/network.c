@@ -209,7 +209,7 @@ static void on_connect_result(struct world *world, void *subject, uint64_t cause
 	connection_free_if_unused(connection);
 }
 
-/* Delivers the SYN. A machine without meshd refuses at once; an unreachable one lets the client time out. */
+/* Delivers the SYN. A machine without meshd refuses immediately; if it is unreachable, the dial times out. */
 static void on_syn(struct world *world, void *subject, uint64_t unused)
 {
 	struct connection *connection = subject;

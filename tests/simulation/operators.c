@@ -98,7 +98,7 @@ static void create_mailboxes(struct world *world, struct node *node)
 		world->domains[i].has_mailbox[node->index] |= world->domains[i].home == node;
 }
 
-/* Some owners switch at once; the others begin with the mesh as a backup MX. */
+/* Some owners switch immediately; the others start with the mesh as a backup MX. */
 static void publish_mx(struct world *world, struct node *node)
 {
 	if (world->pool_count == 0)
@@ -514,7 +514,7 @@ static void add_member(struct world *world, const char *name)
 		        MX_PROVIDER_ONLY);
 }
 
-/* The first name server has its name inside the pool, the second outside. */
+/* The first name server is named inside the pool's zone, the second outside it. */
 static void add_pool(struct world *world, const char *name)
 {
 	struct pool *pool = &world->pools[world->pool_count++];

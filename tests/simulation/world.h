@@ -146,7 +146,7 @@ struct node {
 	int64_t booted_ms;        /* origin of its monotonic clock */
 	int64_t skew_ms;          /* error of its wall clock */
 	int64_t tick_ms;          /* when core_tick() is scheduled; NEVER_MS: not at all */
-	unsigned busy_ticks;      /* consecutive ticks after which the next was due at once */
+	unsigned busy_ticks;      /* consecutive ticks with no delay before the next */
 	int64_t writing_ms;       /* when the last pending write of tables or a zone completes */
 	int64_t stalled_until_ms; /* end of a VPN stall too brief to count as a fault */
 	int64_t fault_since_ms[FAULT_COUNT];

@@ -1,5 +1,5 @@
 unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_root() / 'tests/vectors'}
-# Optimising the tests themselves would take far longer than running them. _FORTIFY_SOURCE needs it.
+# Optimizing the tests would take far longer than running them. _FORTIFY_SOURCE does not work at -O0.
 unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 people = static_library('people', 'support/cluster.c', 'support/fixtures.c', 'support/network.c',
   'support/vectors.c',
@@ -141,7 +141,7 @@ test('cli/rescue/maildir', executable('maildir_test', 'cli/rescue/maildir_test.c
   cmocka]),
   suite: 'unit', protocol: 'tap', env: unit_env)
 
-# These play the surroundings of one module of the agent. Their stand-ins ignore most arguments.
+# Each of these tests one agent module against stubs, which ignore most of their arguments.
 surroundings = static_library('surroundings', 'support/loop.c', 'support/scratch.c', dependencies: agent_deps)
 foreach name : [
   'agent/control/server',
@@ -160,7 +160,7 @@ foreach name : [
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 
-# The tests of proto/relay/ and proto/mta/ share a rig around one core.
+# The tests for proto/relay/ and proto/mta/ share a fixture that drives a single core.
 relay_rig = static_library('relay_rig', 'support/relay_rig.c', dependencies: [store_dep, cmocka])
 foreach name : [
   'proto/mta/mta_monitor',

@@ -26,7 +26,7 @@ struct open_relay_check {
 	struct proxy_refusal proxy;  /* identifies the listener on `address` */
 	uint32_t hung_listener;      /* inode of a listener that timed out; skipped from then on */
 	bool is_without_dns;         /* retrying with OPEN_RELAY_RECIPIENT_WITHOUT_DNS */
-	enum open_relay_result best; /* the answer that `result.reason` quotes */
+	enum open_relay_result best; /* most conclusive answer so far, quoted in `result.reason` */
 	struct open_relay_check_result result;
 };
 
