@@ -1,2 +1,2 @@
 # Message catalogs for meshctl and its scripts. dev/translations extracts the messages.
-catalogues = import('i18n').gettext('meshd')[0]
+catalogs = import('i18n').gettext('meshd')[0]

@@ -52,9 +52,9 @@ enum type {
 	TYPE_ARRAY,
 	TYPE_MAP,
 	/* The rest can only be skipped. */
-	TYPE_SCALAR,  /* nil, boolean, signed or float: the header is the whole value */
-	TYPE_EXT,     /* a type byte follows, then `number` bytes */
-	TYPE_FIX_EXT, /* a type byte follows, then 2^`number` bytes */
+	TYPE_OTHER_SCALAR, /* nil, boolean, signed or float: the header is the whole value */
+	TYPE_EXT,          /* a type byte follows, then `number` bytes */
+	TYPE_FIX_EXT,      /* a type byte follows, then 2^`number` bytes */
 };
 
 /* The start of a value: its type, and its number, length or count. */
@@ -78,11 +78,13 @@ static const struct format {
         {0xc6, 0xc6, TYPE_BIN, 4, 0x10000}, {0xd9, 0xd9, TYPE_STR, 1, 0x20}, {0xda, 0xda, TYPE_STR, 2, 0x100},
         {0xdb, 0xdb, TYPE_STR, 4, 0x10000}, {0xdc, 0xdc, TYPE_ARRAY, 2, 0x10},
         {0xdd, 0xdd, TYPE_ARRAY, 4, 0x10000}, {0xde, 0xde, TYPE_MAP, 2, 0x10},
-        {0xdf, 0xdf, TYPE_MAP, 4, 0x10000}, {0xc0, 0xc0, TYPE_SCALAR, 0, 0}, {0xc2, 0xc3, TYPE_SCALAR, 0, 0},
-        {0xe0, 0xff, TYPE_SCALAR, 0, 0}, {0xca, 0xca, TYPE_SCALAR, 4, 0}, {0xcb, 0xcb, TYPE_SCALAR, 8, 0},
-        {0xd0, 0xd0, TYPE_SCALAR, 1, 0}, {0xd1, 0xd1, TYPE_SCALAR, 2, 0}, {0xd2, 0xd2, TYPE_SCALAR, 4, 0},
-        {0xd3, 0xd3, TYPE_SCALAR, 8, 0}, {0xc7, 0xc7, TYPE_EXT, 1, 0}, {0xc8, 0xc8, TYPE_EXT, 2, 0},
-        {0xc9, 0xc9, TYPE_EXT, 4, 0}, {0xd4, 0xd8, TYPE_FIX_EXT, 0, 0},
+        {0xdf, 0xdf, TYPE_MAP, 4, 0x10000}, {0xc0, 0xc0, TYPE_OTHER_SCALAR, 0, 0},
+        {0xc2, 0xc3, TYPE_OTHER_SCALAR, 0, 0}, {0xe0, 0xff, TYPE_OTHER_SCALAR, 0, 0},
+        {0xca, 0xca, TYPE_OTHER_SCALAR, 4, 0}, {0xcb, 0xcb, TYPE_OTHER_SCALAR, 8, 0},
+        {0xd0, 0xd0, TYPE_OTHER_SCALAR, 1, 0}, {0xd1, 0xd1, TYPE_OTHER_SCALAR, 2, 0},
+        {0xd2, 0xd2, TYPE_OTHER_SCALAR, 4, 0}, {0xd3, 0xd3, TYPE_OTHER_SCALAR, 8, 0},
+        {0xc7, 0xc7, TYPE_EXT, 1, 0}, {0xc8, 0xc8, TYPE_EXT, 2, 0}, {0xc9, 0xc9, TYPE_EXT, 4, 0},
+        {0xd4, 0xd8, TYPE_FIX_EXT, 0, 0},
         {0x00, 0xff, TYPE_INVALID, 0, 0}, /* catch-all; only the unused tag 0xc1 gets here */
 };
 

@@ -1,6 +1,6 @@
 unit_env = {'CMOCKA_MESSAGE_OUTPUT': 'TAP', 'VECTORS_DIR': meson.project_source_root() / 'tests/vectors'}
 # Optimizing the tests would take far longer than running them. _FORTIFY_SOURCE does not work at -O0.
-unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
+unoptimized = ['-O0', '-U_FORTIFY_SOURCE']
 people = static_library('people', 'support/cluster.c', 'support/fixtures.c', 'support/network.c',
   'support/vectors.c',
   include_directories: root_inc, dependencies: store_dep)
@@ -101,7 +101,7 @@ foreach name : [
   'store/subject',
 ]
   test(name, executable(name.underscorify() + '_test', name + '_test.c',
-    c_args: unoptimised, link_with: people,
+    c_args: unoptimized, link_with: people,
     dependencies: [store_dep, cmocka]), suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
 executable('noise_main', 'noise_main.c', dependencies: proto_dep) # for test_noise.py
@@ -119,7 +119,7 @@ foreach name : [
   'agent/state_restore',
   'proto/wire/smtp_reply',
 ]
-  test(name, executable(name.underscorify() + '_test', name + '_test.c', c_args: unoptimised,
+  test(name, executable(name.underscorify() + '_test', name + '_test.c', c_args: unoptimized,
     link_with: [people, agent_lib], dependencies: [agent_deps, cmocka]),
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
@@ -155,7 +155,7 @@ foreach name : [
   'agent/sd_notify',
 ]
   test(name, executable(name.underscorify() + '_test', name + '_test.c',
-    c_args: [unoptimised, '-Wno-unused-parameter'],
+    c_args: [unoptimized, '-Wno-unused-parameter'],
     link_with: [surroundings, ingress_lib, agent_lib], dependencies: [agent_deps, cmocka]),
     suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach
@@ -182,7 +182,7 @@ foreach name : [
   'proto/upstream/probe_identity',
   'proto/upstream/open_relay',
 ]
-  program = executable(name.underscorify() + '_test', name + '_test.c', c_args: unoptimised,
+  program = executable(name.underscorify() + '_test', name + '_test.c', c_args: unoptimized,
     link_with: [relay_rig, people], dependencies: [store_dep, cmocka])
   test(name, program, suite: 'unit', protocol: 'tap', env: unit_env)
 endforeach

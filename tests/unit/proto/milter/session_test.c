@@ -16,7 +16,7 @@
 static struct milter_session session;
 
 static struct scripted_home {
-	bool is_away, is_own, is_over_quota, is_linked;
+	bool is_down, is_own, is_over_quota, is_linked;
 	const char *replies; /* one per line; the link closes after the last */
 	enum link_result send_result;
 	uint32_t size_limit;
@@ -58,7 +58,7 @@ static bool connect_home(void *context, const struct next_hop *next_hop)
 	(void)next_hop;
 	assert_false(home.is_linked);
 	home.connect_count++;
-	home.is_linked = !home.is_away;
+	home.is_linked = !home.is_down;
 	return home.is_linked;
 }
 
@@ -117,7 +117,7 @@ static void start(const char *replies)
 	static const struct milter_io io = {NULL, find_route, report_deferred, is_local_host, connect_home,
 	        set_timeout, send_to_home, receive_from_home, disconnect_home};
 
-	home = (struct scripted_home){.is_away = replies == NULL, .replies = replies};
+	home = (struct scripted_home){.is_down = replies == NULL, .replies = replies};
 	milter_session_init(&session, &io);
 	FEED("DC{daemon_name}\0ana.test");
 	FEED("Cmx.out.test\0"
