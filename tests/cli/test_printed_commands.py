@@ -157,5 +157,5 @@ def test_each_command_that_a_document_mentions_exists(refusals):
     ],
 )
 def test_detects_invalid_command(server, command):
-    (words,) = find(TYPED, [f"If so, type: {command}. Then wait."])
+    (words,) = find(TYPED, [f"If so, run: {command}. Then wait."])
     assert refusal_of(server, words)

@@ -384,9 +384,9 @@ def test_local_commands_get_net_option_with_multiple_networks(server, render, la
     assert commands("messages_on_hold") == ["meshctl queue"]
     assert commands("messages_on_hold", member={"is_self": True}) == ["meshctl --net libre queue"]
     assert "meshctl --net libre friend list" in server.run("--net", "libre", "friend", "deny", "x")[1]
-    script = 'info "Type: meshctl check; meshctl why"; info "Ask ana to type: {remote}meshctl check"'
+    script = 'info "Run: meshctl check; meshctl why"; info "Ask ana to run: {remote}meshctl check"'
     server.stub_script("undo.sh", f'id() {{ echo 0; }}; . "$share/lib.sh"; {script}')
     assert server.ok("--net", "libre", "undo").splitlines() == [
-        "Type: meshctl --net libre check; meshctl --net libre why",
-        "Ask ana to type: meshctl check",
+        "Run: meshctl --net libre check; meshctl --net libre why",
+        "Ask ana to run: meshctl check",
     ]
