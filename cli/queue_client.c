@@ -16,11 +16,7 @@ enum {
 
 static bool is_pending(const json_t *queues)
 {
-	for (size_t i = 0; i < json_array_size(queues); i++) {
-		if (field_equals(json_array_get(queues, i), "state", "pending"))
-			return true;
-	}
-	return false;
+	return find_by_field(queues, "state", "pending") != NULL;
 }
 
 enum exit_status queue_client_query(const struct cli *cli, char *address, json_t **queues)

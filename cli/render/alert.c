@@ -62,13 +62,7 @@ static enum origin origin_of(const char *field)
 
 static const json_t *find_local_domain(const json_t *status, const char *name)
 {
-	const json_t *domains = json_object_get(status, "domains");
-
-	for (size_t i = 0; i < json_array_size(domains); i++) {
-		if (field_equals(json_array_get(domains, i), "domain", name))
-			return json_array_get(domains, i);
-	}
-	return NULL;
+	return find_by_field(json_object_get(status, "domains"), "domain", name);
 }
 
 /* Returns a new, sanitized copy of the string `field` of `object`, or NULL to drop the field. */
@@ -125,11 +119,7 @@ static json_t *safe_copy(const json_t *status, json_t *value)
 
 static bool has_code(const json_t *findings, const char *code)
 {
-	for (size_t i = 0; i < json_array_size(findings); i++) {
-		if (field_equals(json_array_get(findings, i), "code", code))
-			return true;
-	}
-	return false;
+	return find_by_field(findings, "code", code) != NULL;
 }
 
 /*

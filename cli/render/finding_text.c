@@ -173,13 +173,9 @@ enum { BACKUP_PREFERENCE = 50, PREFERENCE_STEP = 10 };
 /* Returns the MX TTL for a local domain, from a `status` or `why` response. */
 static long long mx_ttl_s(const json_t *view, const char *domain)
 {
-	const json_t *domains = json_object_get(view, "domains");
+	const json_t *entry = find_by_field(json_object_get(view, "domains"), "domain", domain);
 
-	for (size_t i = 0; i < json_array_size(domains); i++) {
-		if (field_equals(json_array_get(domains, i), "domain", domain))
-			return field_integer(json_array_get(domains, i), "mx_ttl_s");
-	}
-	return field_integer(field_object(view, "own"), "mx_ttl_s");
+	return field_integer(entry != NULL ? entry : field_object(view, "own"), "mx_ttl_s");
 }
 
 /* Sets {own_mx}, {backup} and {ttl}. */

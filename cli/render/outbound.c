@@ -241,11 +241,7 @@ const char *outbound_wanted_spf(const json_t *view, const char *domain)
 {
 	const json_t *records = json_object_get(field_object(view, "outbound"), "spf");
 
-	for (size_t i = 0; i < json_array_size(records); i++) {
-		if (field_equals(json_array_get(records, i), "domain", domain))
-			return field_text(json_array_get(records, i), "wanted");
-	}
-	return "";
+	return field_text(find_by_field(records, "domain", domain), "wanted");
 }
 
 /* --- The whole section --- */

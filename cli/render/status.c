@@ -137,11 +137,7 @@ static bool needs_mx_change(const json_t *domain)
 {
 	const json_t *stages = json_object_get(domain, "stages");
 
-	for (size_t i = 0; i < json_array_size(stages); i++) {
-		if (field_equals(json_array_get(stages, i), "stage", "mx"))
-			return field_equals(json_array_get(stages, i), "state", "broken");
-	}
-	return false;
+	return field_equals(find_by_field(stages, "stage", "mx"), "state", "broken");
 }
 
 /* Lists the domains that share a diagnosis, and warns against changing the MX record too early. */

@@ -33,6 +33,15 @@ bool field_equals(const json_t *object, const char *name, const char *value)
 	return strcmp(field_text(object, name), value) == 0;
 }
 
+const json_t *find_by_field(const json_t *list, const char *name, const char *value)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		if (field_equals(json_array_get(list, i), name, value))
+			return json_array_get(list, i);
+	}
+	return NULL;
+}
+
 long long field_integer(const json_t *object, const char *name)
 {
 	return json_integer_value(json_object_get(object, name));

@@ -24,6 +24,9 @@ bool field_flag(const json_t *object, const char *name);
 /* Tests whether the field `name` of `object` is the string `value`. */
 bool field_equals(const json_t *object, const char *name, const char *value);
 
+/* Returns the first object in `list` whose field `name` is the string `value`, or NULL. */
+const json_t *find_by_field(const json_t *list, const char *name, const char *value);
+
 /* Returns the field `name` of `object` if it is an object itself, else NULL. */
 json_t *field_object(const json_t *object, const char *name);
 

@@ -14,11 +14,7 @@
 
 static bool has_member(const json_t *members, const json_t *member)
 {
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		if (field_equals(json_array_get(members, i), "key", field_text(member, "key")))
-			return true;
-	}
-	return false;
+	return find_by_field(members, "key", field_text(member, "key")) != NULL;
 }
 
 /* Returns how many of our messages `friend` reports in its queue. */
@@ -123,11 +119,7 @@ static const char *mx_state(const json_t *domain)
 {
 	const json_t *stages = json_object_get(domain, "stages");
 
-	for (size_t i = 0; i < json_array_size(stages); i++) {
-		if (field_equals(json_array_get(stages, i), "stage", "mx"))
-			return field_text(json_array_get(stages, i), "state");
-	}
-	return "";
+	return field_text(find_by_field(stages, "stage", "mx"), "state");
 }
 
 /* Writes the expected A records for the static MX host `mx`, which may be NULL. */

@@ -78,13 +78,7 @@ static const struct event_text *find_event_text(const json_t *event)
 
 static bool is_local_domain(const json_t *status, const char *name)
 {
-	const json_t *domains = json_object_get(status, "domains");
-
-	for (size_t i = 0; i < json_array_size(domains); i++) {
-		if (field_equals(json_array_get(domains, i), "domain", name))
-			return true;
-	}
-	return false;
+	return find_by_field(json_object_get(status, "domains"), "domain", name) != NULL;
 }
 
 /*
