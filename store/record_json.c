@@ -8,6 +8,7 @@
 
 #include "proto/types/domain_list.h"
 #include "proto/util/assert.h"
+#include "store/lines.h"
 
 static const struct field failure_fields[] = {
         KEYWORD_FIELD(struct reason, failure, failure_names),
@@ -274,17 +275,11 @@ static bool read_number(const struct field *field, const json_t *value, void *re
 	return number >= 0 && (uint64_t)number <= field->max;
 }
 
-static bool read_hex(struct bytes hex, uint8_t *out, size_t size)
-{
-	return hex.length == 2 * size &&
-	       sodium_hex2bin(out, size, (const char *)hex.data, hex.length, NULL, NULL, NULL) == 0;
-}
-
 static bool read_buffer(const struct field *field, struct bytes hex, struct buffer *out)
 {
 	size_t size = hex.length / 2;
 	uint8_t *data = allocate(size, 1);
-	bool is_valid = size > 0 && size <= field->max && read_hex(hex, data, size);
+	bool is_valid = size > 0 && size <= field->max && field_hex(hex, data, size);
 
 	*out = (struct buffer){.max = SIZE_MAX};
 	buffer_append(out, data, size);
@@ -368,7 +363,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 		*(bool *)member = json_is_true(value);
 		return json_is_boolean(value);
 	case FIELD_COPY:
-		return read_hex(text, member, field->size);
+		return field_hex(text, member, field->size);
 	case FIELD_KEY:
 		return key_parse((const char *)text.data, text.length, member) == RESULT_OK;
 	case FIELD_STRING:
