@@ -5,11 +5,6 @@
 
 #include "proto/util/reason.h"
 
-static struct finding plain_finding(enum finding_code code)
-{
-	return finding_make(code, NULL, NULL);
-}
-
 static struct finding host_finding(
         enum finding_code code, const char *detail, const char *host, const struct reason *reason)
 {

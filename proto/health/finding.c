@@ -122,6 +122,11 @@ struct finding finding_make(enum finding_code code, const uint8_t *member, const
 	return finding;
 }
 
+struct finding plain_finding(enum finding_code code)
+{
+	return finding_make(code, NULL, NULL);
+}
+
 struct finding finding_with_detail(struct finding finding, const char *detail)
 {
 	finding.detail = detail;

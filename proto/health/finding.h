@@ -107,6 +107,9 @@ const char *stage_name(enum stage stage);
 /* Returns a finding with `code`, about `member` (a key, or NULL), with a copy of `reason` (or NULL). */
 struct finding finding_make(enum finding_code code, const uint8_t *member, const struct reason *reason);
 
+/* Returns a finding with `code` and no member or reason. */
+struct finding plain_finding(enum finding_code code);
+
 /* Returns `finding` with `detail`, which must have static storage. */
 struct finding finding_with_detail(struct finding finding, const char *detail);
 

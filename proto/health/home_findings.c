@@ -21,11 +21,6 @@ struct home_facts {
 	int64_t now_s; /* Unix time */
 };
 
-static struct finding plain_finding(enum finding_code code)
-{
-	return finding_make(code, NULL, NULL);
-}
-
 static struct finding finding_with_reason(enum finding_code code, const struct reason *reason, uint64_t count)
 {
 	struct finding finding = finding_make(code, NULL, reason);

@@ -38,11 +38,6 @@ const struct path_check *path_checks_get(const struct path_checks *checks, const
 	return sorted_find(checks->list, checks->count, sizeof *checks->list, domain, by_name);
 }
 
-static struct finding plain_finding(enum finding_code code)
-{
-	return finding_make(code, NULL, NULL);
-}
-
 static bool has_mx_answer(const struct mx_status *mx)
 {
 	return mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN;

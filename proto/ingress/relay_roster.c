@@ -47,11 +47,6 @@ static bool has_pin(const struct member *member)
 	return member != NULL && member->card.home.pin_count > 0;
 }
 
-static bool is_relay(const struct members *members, const struct member *member)
-{
-	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
-}
-
 /* Updates an entry. Returns true if it changed. */
 static bool update_entry(
         struct admitted_relay *entry, const struct context *ctx, const struct members *members)
@@ -62,7 +57,7 @@ static bool update_entry(
 	bool is_trusted = friend != NULL && friend->is_allowed;
 	int64_t now_s = max_ms(ctx->now.wall_ms / 1000, 0);
 
-	if (is_relay(members, member))
+	if (member_is_our_relay(members, member))
 		entry->until_s = 0;
 	else if (entry->until_s == 0)
 		entry->until_s = now_s + ROSTER_GRACE_S;
@@ -101,7 +96,7 @@ static bool sync_relays(struct relay_roster *roster, const struct context *ctx,
 	unsigned remaining = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
-		if (is_relay(members, members->list[i]) && has_pin(members->list[i]))
+		if (member_is_our_relay(members, members->list[i]) && has_pin(members->list[i]))
 			get_or_add(roster, members->list[i]->key);
 	}
 	for (unsigned i = 0; i < roster->count; i++) {

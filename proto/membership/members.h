@@ -195,6 +195,12 @@ static inline bool member_selects(const struct member *member, const struct memb
 	return sorted_set_contains(member->card.selected, KEY16_SIZE, relay->key, KEY16_SIZE);
 }
 
+/* Returns true if `member`, which may be NULL, is a friend that our card selects as a relay. */
+static inline bool member_is_our_relay(const struct members *members, const struct member *member)
+{
+	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
+}
+
 /* Returns true if the member's card excludes `relay` from DNS (SPEC 11.6). */
 static inline bool member_excludes_relay(const struct member *member, const struct member *relay)
 {

@@ -57,12 +57,6 @@ enum accept_status relay_status_accepts(
 	return refusal != NULL ? refusal->status : ACCEPT_OK;
 }
 
-/* Returns true if `member`, which may be NULL, is entitled to report on our mail. */
-static bool is_our_relay(const struct members *members, const struct member *member)
-{
-	return member != NULL && member_is_friend(member) && member_selects(members->self, member);
-}
-
 static void store_refusals(
         struct relay_report *report, const struct context *ctx, const struct message *message)
 {
@@ -171,7 +165,7 @@ bool relay_status_on_message(struct relay_status *status, const struct received 
 
 	if (sender == NULL)
 		return false;
-	if (!is_our_relay(received->members, sender)) {
+	if (!member_is_our_relay(received->members, sender)) {
 		context_event(ctx, &(struct event){.code = EVENT_MESSAGE_REJECTED,
 		                           .member = sender->key,
 		                           .cause = "unsolicited-report"});
@@ -224,13 +218,13 @@ void relay_status_run(struct relay_status *status, const struct context *ctx, co
 		struct relay_report *report = &status->reports[i];
 		const struct member *sender = members_find(members, report->relay);
 
-		if (!is_our_relay(members, sender) || now_ms >= report->refusals_expire_ms)
+		if (!member_is_our_relay(members, sender) || now_ms >= report->refusals_expire_ms)
 			clear_refusals(report);
-		if (!is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
+		if (!member_is_our_relay(members, sender) || now_ms >= report->queued_expires_ms)
 			clear_queued(report);
-		if (!is_our_relay(members, sender) || now_ms >= report->loss_expires_ms)
+		if (!member_is_our_relay(members, sender) || now_ms >= report->loss_expires_ms)
 			report->loss_expires_ms = 0;
-		if (!is_our_relay(members, sender) || now_ms >= report->exit_expires_ms)
+		if (!member_is_our_relay(members, sender) || now_ms >= report->exit_expires_ms)
 			report->exit_expires_ms = 0;
 		if (first_expiry_ms(report) != NEVER_MS)
 			status->reports[count++] = *report;
