@@ -74,7 +74,6 @@ agent_lib = static_library('agent',
   'state_restore.c',
   include_directories: root_inc,
   c_args: [
-    '-DMESHD_SHARE="@0@"'.format(paths['datadir'] / 'meshd'),
     '-DDNS_ROOT_HINTS_PATH="@0@"'.format(paths['root_hints']),
     '-DDNS_ROOT_KEY_PATH="@0@"'.format(paths['root_key']),
   ],

@@ -86,7 +86,6 @@ cli_lib = static_library('cli',
   page_style,
   include_directories: root_inc,
   c_args: [
-    '-DMESHD_SHARE="@0@"'.format(paths['datadir'] / 'meshd'),
     '-DMESHD_LOCALEDIR="@0@"'.format(paths['localedir']),
     '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
     '-DEXIM_UNIT="@0@"'.format(import('fs').name(paths['exim_program'])),

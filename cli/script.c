@@ -17,13 +17,6 @@
 
 enum { SCRIPT_ARGUMENTS_MAX = 8, SCRIPT_NAME_SIZE = 64 };
 
-static const char *share_directory(void)
-{
-	const char *share = getenv("MESHD_SHARE");
-
-	return share != NULL ? share : MESHD_SHARE;
-}
-
 static struct path script_path(const char *name)
 {
 	return path_join(share_directory(), name);

@@ -32,6 +32,7 @@ store_lib = static_library('store',
   'subject.c',
   'vpn_config.c',
   c_args: [
+    '-DMESHD_SHARE="@0@"'.format(paths['datadir'] / 'meshd'),
     '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
     '-DPOSTFIX_COMMAND_DIR="@0@"'.format(paths['postfix_command_dir']),
     '-DEXIM_PROGRAM="@0@"'.format(paths['exim_program']),

@@ -2,6 +2,7 @@
 #include "store/paths.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 bool net_name_is_valid(const char *net)
@@ -33,4 +34,11 @@ struct path path_join(const char *directory, const char *name)
 	if (snprintf(path.text, sizeof path.text, "%s/%s", directory, name) >= (int)sizeof path.text)
 		path.text[0] = '\0';
 	return path;
+}
+
+const char *share_directory(void)
+{
+	const char *share = getenv("MESHD_SHARE");
+
+	return share != NULL ? share : MESHD_SHARE;
 }

@@ -44,3 +44,6 @@ void paths_init(struct paths *paths, const char *prefix, const char *net);
 
 /* Returns "DIRECTORY/NAME", or "" if that is too long: a truncated path could name another file. */
 struct path path_join(const char *directory, const char *name);
+
+/* Returns the directory that holds the scripts and drivers. Tests override it with $MESHD_SHARE. */
+const char *share_directory(void);

@@ -8,14 +8,6 @@
 /* Shorter than the worker's timeout, so that the error is attributed to the driver. */
 enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 
-/* Tests and the demo point MESHD_SHARE at the build directory. */
-static const char *share_directory(void)
-{
-	const char *share = getenv("MESHD_SHARE");
-
-	return share != NULL ? share : MESHD_SHARE;
-}
-
 /* Returns the driver for a job. A remote server gets MTA_OTHER, which only reads the `recipients` file. */
 static const char *driver_name(const struct config *config, enum job type)
 {
