@@ -82,6 +82,44 @@ static double parse_days(const char *text)
 	return days;
 }
 
+static void set_simulation_option(struct simulation_options *options, int option, const char *value)
+{
+	switch (option) {
+	case 'n':
+		options->nodes = (unsigned)parse_number(value, SIMULATION_NODES_MIN, WORLD_NODES_MAX);
+		break;
+	case 'd':
+		options->days = parse_days(value);
+		break;
+	case 'R':
+		options->dead_relay = true;
+		break;
+	case 'm':
+		options->mild = true;
+		break;
+	case 'b':
+		options->byzantine = true;
+		break;
+	case 'Q':
+		options->short_queue = true;
+		break;
+	case 'N':
+		options->no_pool = true;
+		break;
+	case 'l':
+		options->plain = true;
+		break;
+	case 't':
+		options->trace = true;
+		break;
+	case 'g':
+		options->digest = true;
+		break;
+	default:
+		exit_with_usage();
+	}
+}
+
 static void parse_options(int argc, char **argv, struct request *request)
 {
 	static const struct option known[] = {
@@ -135,43 +173,12 @@ static void parse_options(int argc, char **argv, struct request *request)
 		case 'f':
 			request->fail_fast = true;
 			break;
-		case 'n':
-			options->nodes =
-			        (unsigned)parse_number(optarg, SIMULATION_NODES_MIN, WORLD_NODES_MAX);
-			break;
-		case 'd':
-			options->days = parse_days(optarg);
-			break;
-		case 'R':
-			options->dead_relay = true;
-			break;
-		case 'm':
-			options->mild = true;
-			break;
-		case 'b':
-			options->byzantine = true;
-			break;
-		case 'Q':
-			options->short_queue = true;
-			break;
-		case 'N':
-			options->no_pool = true;
-			break;
-		case 'l':
-			options->plain = true;
-			break;
 		case 'o':
 			options->only = optarg;
 			request->is_partial = true;
 			break;
-		case 't':
-			options->trace = true;
-			break;
-		case 'g':
-			options->digest = true;
-			break;
 		default:
-			exit_with_usage();
+			set_simulation_option(options, option, optarg);
 		}
 	}
 	if (optind < argc)
