@@ -9,9 +9,7 @@
 #include "agent/control/json_outbound.h"
 #include "agent/log.h"
 #include "agent/net/sockaddr.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "store/ingress_status.h"
 #include "store/vpn_config.h"
 
 static const char *const health_state_names[HEALTH_STATES] = {

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "proto/smtp/envelope.h"
-#include "proto/util/alloc.h"
 #include "store/lines.h"
 
 enum { PATTERN_SIZE = MAILBOX_SIZE + DOMAIN_LENGTH_MAX + sizeof "\n@\n" };

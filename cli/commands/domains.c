@@ -8,7 +8,6 @@
 
 #include "cli/config_edit.h"
 #include "cli/script.h"
-#include "proto/util/buffer.h"
 #include "store/job_codec.h"
 #include "store/lines.h"
 

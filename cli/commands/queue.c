@@ -13,7 +13,6 @@
 #include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/script.h"
-#include "proto/util/assert.h"
 #include "store/job_codec.h"
 
 /* Adds the domains routed to the former friend `name`. Returns false if there is no such friend. */

@@ -14,7 +14,6 @@
 #include "cli/web/http_server.h"
 #include "cli/web/metrics.h"
 #include "cli/web/page.h"
-#include "proto/util/alloc.h"
 
 enum {
 	DEFAULT_PORT = 10656, /* meshd's port, plus one */

@@ -7,7 +7,6 @@
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
 #include "cli/render/outage.h"
-#include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "proto/types/domain.h"
 #include "proto/types/key.h"

@@ -8,7 +8,6 @@
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
 #include "cli/render/outage.h"
-#include "cli/render/render.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
 #include "cli/web/page_community.h"

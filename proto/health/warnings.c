@@ -12,7 +12,6 @@
 #include "proto/health/home_findings.h"
 #include "proto/health/outbound.h"
 #include "proto/health/pool_warnings.h"
-#include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
 #include "proto/ingress/rescue_server.h"
 #include "proto/membership/trust_graph.h"

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 enum { BACKOFF_MIN_MS = 500, BACKOFF_MAX_MS = 30000, FORMER_BACKOFF_MAX_MS = 120000 };

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "proto/membership/trust_graph.h"
-#include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 enum {

@@ -13,7 +13,6 @@
 #include "agent/jobs/blocking_io.h"
 #include "agent/net/dns_message.h"
 #include "agent/net/sockaddr.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"

@@ -12,7 +12,6 @@
 
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
-#include "proto/util/assert.h"
 #include "store/lines.h"
 
 enum {
