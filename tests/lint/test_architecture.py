@@ -102,7 +102,7 @@ def test_meshctl_includes_no_agent_headers(includes):
 
 def runs_meshctl(file, text):
     """In C, matches a string that is or ends in the program name. In scripts, ignores messages."""
-    if file.endswith((".c", ".h")):
+    if file.endswith((".c", ".h", ".def")):
         return bool(re.search(r'["/]meshctl"', text))
     code = re.sub(r'(?m)(^|\s)#.*|\b(fail|echo) "[^"`(]*"', "", text)
     return bool(re.search(r"\bmeshctl\b", code))
