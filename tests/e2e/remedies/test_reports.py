@@ -61,13 +61,13 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
     community.wait_for_output("rosa", "meshctl members", "Queued for friends: at least 1")
 
     luz.sh(f"systemctl start {INGRESS}")
-    community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: ana brought it")
+    community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: relayed by ana")
 
     luz.sh("postconf -e smtpd_end_of_data_restrictions=reject; systemctl restart postfix")
     with luz_offline(community):
         queue_at(community, "rosa")
     output = community.wait_for_output(
-        "luz", f"meshctl trace {EXTERNAL_SENDER}", "In quarantine: rosa brought"
+        "luz", f"meshctl trace {EXTERNAL_SENDER}", "In quarantine: relayed by rosa"
     )
     luz.sh("postconf -X smtpd_end_of_data_restrictions; systemctl restart postfix")
     assert "> 554 5.7.1" in output
