@@ -131,7 +131,7 @@ const struct message_template warning_templates[] = {
         {
                 .code = "outbound_incomplete",
                 .detail = "no_friend",
-                .text = N_("Your exit {host} is not being used, because it is not a friend that you allow to "
+                .text = N_("Your exit {host} is not being used, because it is not a friend who may "
                            "carry your mail. It can still send in your name as long as its address is in "
                            "your SPF record."),
         },
