@@ -286,6 +286,7 @@ def test_sanitizes_hostile_meshd_replies(rosa, key):
 
     screen = rosa.sh("meshctl status", check=False)
     assert "HOSTILE" in screen
+    screen += rosa.sh("meshctl why", check=False)
     assert not re.search("[\0-\x08\x0b-\x1f\x7f-\x9f]", screen)
 
     rosa.sh("meshctl block somebody", check=False)

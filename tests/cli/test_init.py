@@ -68,7 +68,7 @@ def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_o
     os.close(keyboard)
     os.close(terminal)
     assert done.returncode == 0, done.stderr
-    assert "pool zone" not in done.stdout and "pool" not in blank.read("meshd.conf")
+    assert "pool" not in done.stdout.lower() and "pool" not in blank.read("meshd.conf")
     assert blank.read("friends").split()[-1] == "allowed"
 
 

@@ -25,6 +25,7 @@ import pytest
 
 from tests.support.build import SOURCE
 from tests.support.golden import assert_golden, changed_lines
+from tests.support.remedy import refers_to_doctor, steps_in
 
 SCREENS = Path(__file__).parent / "screens"
 LANGUAGES = ["en", "es"]
@@ -151,7 +152,7 @@ def test_delivered_backlog_is_shown_alongside_a_diagnosis(render):
 
 
 def test_peer_text_is_always_quoted(render):
-    reason = "450 " + " ".join(["To do: EVIL"] * 8) + "\nEVIL\n" + "EVIL" * 20
+    reason = "450 " + " ".join(["Run: EVIL"] * 10) + "\n  EVIL\nEVIL\n" + "EVIL" * 20
     for finding in load("findings"):
         field = "subject" if "failure" in finding else "reason"
         lines = render("status", status_with({**finding, field: reason})).splitlines()
@@ -182,7 +183,7 @@ INJECTIONS = [
     "x'EVIL",
     "/EVIL",
     ".EVIL",
-    "x\nTo do: EVIL",
+    "x\n  EVIL",
 ]
 
 
@@ -221,7 +222,9 @@ def test_screen_fields_cannot_inject_commands_or_lines(render):
     codes = {"code", "detail", "state", "status", "stage", "step", "route_state"}
     for _, command, result in views():
         screen = render(command, injected(result))
-        assert not re.search(r"(meshctl|systemctl) .*EVIL|;EVIL\nEVIL", screen), screen
+        if command == "status":
+            screen += render("why", injected(result))
+        assert not re.search(r"(meshctl|systemctl) .*EVIL|;EVIL\n *EVIL", screen), screen
 
 
 def test_alert_starts_with_finding_and_omits_untrusted_text(render):
@@ -254,6 +257,8 @@ def test_alert_includes_full_remedy(render):
     alert = render("alert firing " + " ".join({each["code"] for each in warnings}), answer)
     for finding in json.loads(render("--json --explain status", answer))["warnings"]:
         assert " ".join(finding["remedy"].split()) in " ".join(alert.split()), finding
+        for _, commands in steps_in(finding["remedy"]):
+            assert all(f"  {command}\n" in alert for command in commands), finding
 
 
 def test_local_relay_remedy_does_not_say_to_ask_its_operator(render):
@@ -333,7 +338,7 @@ def test_meshd_cannot_make_up_a_fact(server, render):
 def test_only_mta_sts_remedies_refer_to_doctor(render):
     answer = {**load("status"), "warnings": load("findings")}
     findings = json.loads(render("--json --explain status", answer))["warnings"]
-    codes = {each["code"] for each in findings if re.match(r"To .*\n  meshctl doctor", each["remedy"])}
+    codes = {each["code"] for each in findings if refers_to_doctor(each["remedy"])}
     assert codes == {"mx_sts_policy", "mx_sts_uncovered"}
 
 

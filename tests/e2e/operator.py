@@ -20,7 +20,7 @@ import re
 import time
 
 from tests.support.community import SECONDS, with_yes_flag, finding_names
-from tests.support.remedy import fix_commands, steps_in
+from tests.support.remedy import fix_commands, refers_to_doctor, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import POOL_PARENT
 
@@ -254,7 +254,8 @@ class Operator:
         print(f"{addressee}# {command}")
         if command == "meshctl doctor":
             findings = doctor_findings(community, addressee, self._known)
-            return self._follow_first(addressee, [each for each in findings if each.remedy != command])
+            findings = [each for each in findings if not refers_to_doctor(each.remedy)]
+            return self._follow_first(addressee, findings)
         if command == "meshctl status":
             return self._follow_first(addressee, self._friends_problems(addressee))
         if command.startswith("meshctl why"):

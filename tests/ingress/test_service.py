@@ -139,7 +139,7 @@ def test_loads_new_tls_key_immediately_and_ignores_damaged_one(home):
     (rig.ETC / "tls.pem").write_text("damaged")
     assert shown() == first
     output = sandbox.run(home.program, "--net", "test", check=False).stdout
-    assert "cannot read " in output and "/tls.pem" in output
+    assert f"cannot read {rig.ETC}/tls.pem" in output
     home.own = rig.Certificate("luz", rig.ETC / "tls.pem")
     assert shown() != first
 

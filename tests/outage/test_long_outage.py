@@ -174,7 +174,7 @@ def test_after_40_days_each_message_has_arrived_or_is_reported(lab):
     lab.switch_home_on()
     lab.wait_for_missing(3)
     assert lab.missing() == oldest
-    at_home = lab.wait_for_alert("home", "mail_expired", "3 messages,")
+    at_home = lab.wait_for_alert("home", "mail_expired", "expired in its queue: 3 messages,")
     at_relay = lab.wait_for_finding("vps", "friend_mail_expired")
     for finding in (at_home, at_relay):
         assert finding["count"] == 3 and abs(finding["expired"] - expired) < HOUR

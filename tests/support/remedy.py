@@ -13,3 +13,8 @@ def steps_in(remedy):
 def fix_commands(remedy):
     """Returns one shell command line for each step that has indented lines."""
     return ["; ".join(lines) for _, lines in steps_in(remedy) if lines]
+
+
+def refers_to_doctor(remedy):
+    """Returns whether the first sentence says to run `meshctl doctor` on this machine."""
+    return bool(re.match(r"(?!Ask )[^.\n]*\n  meshctl doctor", remedy))

@@ -106,7 +106,7 @@ class Walkthrough(World):
 
     def wait_until_green(self, name, headline, command="meshctl status"):
         output = self[name].type_until(f"{command}; echo exit=$?", headline, "OK: ", "exit=0")
-        assert "set pool" not in self[name].type("meshctl why")
+        assert "set pool" not in output + self[name].type("meshctl why")
         return output
 
     def wait_for_message(self, text):
