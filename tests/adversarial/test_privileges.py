@@ -282,7 +282,8 @@ def test_sanitizes_hostile_meshd_replies(rosa, key):
     names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "x\nrelay no", "ana"]
     exits = [{"name": name, "offers_exit": True, "exit_addresses": []} for name in names]
     member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
-    impersonate_meshd(rosa, {"status": {"name": escapes}, "members": exits, "find": [member]})
+    status = {"name": escapes, "warnings": [{"code": "listen_failed", "reason": escapes}]}
+    impersonate_meshd(rosa, {"status": status, "members": exits, "find": [member]})
 
     screen = rosa.sh("meshctl status", check=False)
     assert "HOSTILE" in screen
