@@ -299,7 +299,7 @@ def test_sanitizes_hostile_meshd_replies(rosa, key):
     plan = rosa.sh("meshctl setup outbound --server other --dry-run", check=False)
     rosa.write(f"{ETC}/domains", domains)
     assert not os.path.exists(rosa.path("/tmp/owned"))
-    assert re.search(r"^exit ana in ", plan, re.M), plan
+    assert re.search(r'^- Set "exit ana" in ', plan, re.M), plan
 
 
 def test_purging_follows_no_link(rosa, target_stays_unchanged):
