@@ -158,11 +158,11 @@ def test_notifies_systemd_of_start_and_stop(meshd, build):
 def test_command_line_options(meshd, build):
     def run(*options):
         done = sandbox.run(*command(build)[:3], *options, check=False)
-        return done.returncode, done.stdout.split()[0]
+        return done.returncode, done.stdout.removeprefix("cannot read ").split()[0]
 
     assert (run("--version"), run("--help")) == ((0, "meshd"), (0, "usage:"))
     assert run() == run("--net", "../x") == run("--net", "test", "surplus") == (2, "usage:")
-    assert run("--net", "test2") == (1, f"{ETC}2/key")
+    assert run("--net", "test2") == (1, f"{ETC}2/key:")
 
 
 def test_exits_with_status_2_without_valid_config(meshd, build):

@@ -178,7 +178,7 @@ def test_printed_records_delegate_the_pool(c):
 def test_each_secondary_serves_signatures_and_denials_that_verify(c):
     """SPEC 10.8"""
     servers = c.query("ana", "dnssec")["pools"][0]["servers"]
-    assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "OK")
+    assert {server["member"]["name"]: server["verdict"] for server in servers} == dict.fromkeys(UNITS, "good")
     for machine in c.members.values():
         machine.run(
             "ldns-verify-zone", input="\n".join(ask(machine, "+onesoa", *PRIMARY, POOL, "AXFR")) + "\n"
