@@ -914,7 +914,7 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "quota_used_up",
                 .headline = N_("your queue quota at {member} is full"),
-                .text = N_("{member} has {messages} queued for {domain} and will not queue any more. Until "
+                .text = N_("{member} has {messages} queued for {domain}, which fills your quota. Until "
                            "it can reach your server, it tells senders to retry later."),
                 .remedy = N_("To see why the mail is not being delivered, run:\n"
                              "  meshctl queue\n"
