@@ -208,7 +208,7 @@ def test_publish_the_pool(friends):
     output = friends.run(step("## 1.", POOL_PAGE))
     friends.add_records(POOL_PARENT, *records_in(output))
     for name in PUBLISHERS:
-        friends[name].type_until("meshctl status", f"Publishing: {POOL}")
+        friends[name].type_until("meshctl why", f"Publishing: {POOL}")
 
 
 def test_sign_the_pool(friends):
