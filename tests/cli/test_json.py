@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""--json output for errors and for commands that work without meshd. See tests/e2e/test_log.py for the rest.
-"""
+"""--json output for errors and for commands that work without meshd. See also tests/e2e/test_log.py."""
 
 import json
 

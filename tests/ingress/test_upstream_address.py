@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finding the local mail server's address, detecting port proxies, and testing for an open relay (SPEC 9.4).
-"""
+"""Upstream address discovery, port proxy detection and the open relay check (SPEC 9.4)."""
 
 import json
 import select
