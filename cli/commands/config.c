@@ -227,6 +227,11 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	else if (strcmp(setting, "home") == 0)
 		print("%s", _("To apply the change, run:\n"
 		              "  meshctl service restart ingress\n"));
+	else if (json_array_size(new) > 0 && strcmp(setting, "alert_command") == 0)
+		print("%s",
+		        _("meshd is sending a test alert through this command. If the command fails, the\n"
+		          "alert is mailed to alert_to instead. If nothing arrives, run:\n"
+		          "  meshctl status\n"));
 	else if (json_array_size(new) > 0 && strncmp(setting, "alert_", strlen("alert_")) == 0)
 		print("%s",
 		        _("meshd is sending a test alert. If it doesn't arrive, check your mail server's\n"

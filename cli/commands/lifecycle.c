@@ -93,7 +93,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	const char *net = cli->paths.net;
 	unsigned step = 1;
 
-	print("%s", _("This server is being withdrawn from your friends' MX records. Remaining steps:\n"));
+	print("%s", _("Remaining steps to leave the network:\n"));
 	for (unsigned i = 0; i < settings->domain_count; i++)
 		print(_("%u. Point the MX for %s only to the server that will host its mailboxes.\n"
 		        "Wait a day, then run:\n"

@@ -336,7 +336,7 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "no_friends",
                 .headline = N_("you have not added a friend yet"),
-                .text = N_("You need to exchange key lines with a friend who will relay your mail."),
+                .text = N_("You need to exchange key lines with a friend, or with your other server."),
                 .remedy = N_("Print your key line and send it to your friend:\n"
                              "  meshctl key\n"
                              "Then run this and paste your friend's key line:\n"

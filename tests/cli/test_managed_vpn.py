@@ -240,7 +240,7 @@ def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
         if has_other_net:
             sandbox.write(f"{blank.prefix}/etc/meshd/other/meshd.conf", "")
         text = " ".join(blank.ok("--net", NET, "leave").split())
-        for words in ("being withdrawn", "2. Point the MX for b.example", "3. Wait at least ten", " 4. "):
+        for words in ("Remaining steps", "2. Point the MX for b.example", "3. Wait at least ten", " 4. "):
             assert words in text
         assert text.endswith(
             f"{last_step} The way back. Mail still needs the VPN, so it stays up until the last step."

@@ -298,8 +298,8 @@ test_mail_to_friends() {
 	fi
 	probed_domain=$(probe_domain)
 	if [ -z "$probed_domain" ] || ! postfix status 2>/dev/null; then
-		untested "Sending to your friends. The settings are correct, but the test needs
-			Postfix to be running and this relay to be listed in a pool's DNS."
+		untested "Sending to your friends. The settings are correct.
+			Once you relay for a friend, send them a message."
 	elif probe_postfix "mesh-probe@$probed_domain"; then
 		passed "Mail from your server to your friends reaches the relay."
 	else

@@ -66,7 +66,7 @@ create() {
 	problem=$(tincd -c "$new" -K2048 </dev/null 2>&1) || die "%s" "$problem"
 	sync_tree "$new"
 	replace_file "$new" "$tinc"
-	info "Created a tinc VPN. Make sure that port 655 is open for TCP and UDP."
+	info "Created a tinc VPN. Either you or your friend must open port 655 (TCP and UDP)."
 }
 
 destroy() {

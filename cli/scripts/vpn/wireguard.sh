@@ -63,7 +63,7 @@ create() (
 		$secret
 	END
 	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
-	info "Created a WireGuard VPN. Make sure that port 655 is open for UDP."
+	info "Created a WireGuard VPN. Either you or your friend must open port 655 (UDP)."
 )
 
 destroy() {
