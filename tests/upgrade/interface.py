@@ -70,10 +70,11 @@ def describe(meshctl):
     return {*commands(meshctl), *metrics(), *fields("", SCHEMA["properties"]["status"])}
 
 
-def retired_names():
-    """Returns the names in backticks under the changelog's "Renamed or removed"."""
+def retired_names(version):
+    """Returns the names in backticks under "Renamed or removed" in the releases after `version`."""
     changelog = sandbox.read(SOURCE / "CHANGELOG.md")
-    sections = re.findall(r"^### Renamed or removed$(.*?)(?=^#)", changelog, re.M | re.S)
+    changelog = changelog[: changelog.index(f"\n## {version} ")]
+    sections = re.findall(r"^### Renamed or removed$(.*?)(?=^#|\Z)", changelog, re.M | re.S)
     return {name.removeprefix("meshctl ") for name in re.findall(r"`([^`]+)`", "".join(sections))}
 
 

@@ -12,7 +12,7 @@ from tests.upgrade.release import RELEASES
 def test_changelog_lists_every_removed_name(build, release):
     promised = set(sandbox.read(release / "interface.txt").splitlines())
     assert {line.split()[0] for line in promised} == {"command", "metric", "status"}
-    gone, listed = promised - interface.describe(build.meshctl), interface.retired_names()
+    gone, listed = promised - interface.describe(build.meshctl), interface.retired_names(release.name)
     assert sorted(line for line in gone if not interface.is_retired(line, listed)) == []
 
 
