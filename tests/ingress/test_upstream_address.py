@@ -87,6 +87,13 @@ def container(home):
     rig.remove_container(server)
 
 
+def test_reports_external_and_local_replies_separately(home, start):
+    server = start(rig.Server, PORT, f"::ffff:{rig.LOOPBACK}")
+    server.replies, server.replies_to = {"RCPT": DENIED}, {rig.LOOPBACK: {"RCPT": "250 Ok"}}
+    [domain] = report(home, "luz.test")["domains"]
+    assert (domain["stranger"]["result"], domain["postmaster"]["result"]) == ("failed", "passed")
+
+
 @pytest.mark.parametrize("address", [rig.ROSA_VPN, rig.LOOPBACK])
 def test_finds_server_bound_to_single_address(home, start, address):
     server = start(rig.Server, PORT, f"::ffff:{address}")

@@ -200,6 +200,21 @@ static void queued_mail_is_held_for_four_hours_before_it_moves(void **state)
 	assert_true(rig_is_routed_to("luz.test", &paz));
 }
 
+static void new_owner_survives_a_restart(void **state)
+{
+	(void)state;
+	rig_send_card(&paz, "luz.test\n");
+	rig_pass(0);
+	rig_set_mx(&paz);
+	rig_pass(LOOKUP_MS);
+	assert_true(rig_is_routed_to("luz.test", &paz));
+	unsigned moves = rig.record.events[EVENT_ROUTE_MOVED];
+
+	rig_restart();
+	assert_true(rig_is_routed_to("luz.test", &paz));
+	assert_int_equal(rig.record.events[EVENT_ROUTE_MOVED], moves);
+}
+
 static void held_mail_goes_to_a_friend_that_has_other_relays(void **state)
 {
 	(void)state;
@@ -520,9 +535,9 @@ UNIT_MAIN(RIG_TEST(attributes_imported_route_to_former_friend),
         RIG_TEST(held_mail_goes_to_a_friend_that_has_other_relays),
         RIG_TEST(held_mail_for_non_friend_is_delivered_by_mx),
         RIG_TEST(held_mail_stays_if_successor_has_no_relay),
-        RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(hold_restarts_for_each_successor),
-        RIG_TEST(a_hold_survives_a_restart_until_dns_answers), RIG_TEST(restart_does_not_reset_hold),
-        RIG_TEST(clock_set_back_across_restart_adds_at_most_one_hold),
+        RIG_TEST(a_late_claim_does_not_start_another_hold), RIG_TEST(new_owner_survives_a_restart),
+        RIG_TEST(hold_restarts_for_each_successor), RIG_TEST(a_hold_survives_a_restart_until_dns_answers),
+        RIG_TEST(restart_does_not_reset_hold), RIG_TEST(clock_set_back_across_restart_adds_at_most_one_hold),
         RIG_TEST(clock_change_does_not_end_hold), RIG_TEST(mail_is_flushed_once_when_its_hold_ends),
         RIG_TEST(a_hold_that_has_ended_is_not_restored),
         RIG_TEST(a_blocked_members_mail_is_held_until_it_is_released),
