@@ -8,6 +8,7 @@
 #include "cli/render/headline.h"
 #include "cli/render/outage.h"
 #include "cli/render/text.h"
+#include "proto/health/finding.h"
 #include "proto/types/domain.h"
 #include "proto/types/key.h"
 #include "proto/util/alloc.h"
@@ -173,20 +174,22 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 
 /* --- Rendering --- */
 
-/* Prints the finding's headline or, if it has none, its first sentence. */
+/* Returns true if the finding itself is critical, whatever else is wrong with the server. */
+static bool is_critical(const json_t *view, const json_t *finding)
+{
+	const json_t *domain = find_local_domain(view, field_text(finding, "domain"));
+
+	if (field_object(domain, "diagnosis") == finding && field_equals(domain, "state", "broken"))
+		return status_exit_status(view) == EXIT_CRITICAL;
+	return finding_type(finding_code_named(field_text(finding, "code")))->severity == SEVERITY_FAILING;
+}
+
 static void print_subject(FILE *out, const json_t *view, const json_t *finding)
 {
 	struct finding_text text = finding_text_new(view, finding);
-	bool has_headline = text.headline[0] != '\0';
-	bool is_critical = has_headline && status_exit_status(view) == EXIT_CRITICAL;
-	const char *subject = has_headline ? text.headline : text.text;
-	size_t length = strcspn(subject, "\n");
-	const char *period = memmem(subject, length, ". ", strlen(". "));
 
-	if (period != NULL)
-		length = (size_t)(period + 1 - subject);
-	fprintf(out, "%s: %.*s\n", severity_word(is_critical ? EXIT_CRITICAL : EXIT_WARNING), (int)length,
-	        subject);
+	fprintf(out, "%s: %s\n", severity_word(is_critical(view, finding) ? EXIT_CRITICAL : EXIT_WARNING),
+	        text.headline);
 	finding_text_free(&text);
 }
 

@@ -107,6 +107,7 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_defers",
                 .detail = "reported",
+                .headline = N_("your mail server is deferring mail from {member}"),
                 .text = N_("{member} reports that your mail server is deferring mail for {domain}. This is "
                            "normal with greylisting."),
                 .quote = N_("The reply, according to {member}:"),
@@ -126,7 +127,6 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mta_rejects_messages",
                 .detail = "occupied",
-                .headline = N_("your mail server deferred the most recent messages"),
                 .text = N_("Your mail server deferred several delivery attempts in a row. It has "
                            "{connections} open or waiting through the relay {member}. Anyone on the Internet "
                            "can cause this, even through an honest relay."),
@@ -487,12 +487,14 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "ds_wrong",
                 .detail = "missing",
+                .headline = N_("your pool is missing a DS record"),
                 .text = N_("No DS record matches the key used by the name server {host}. Validating "
                            "resolvers reject its answers, and some don't try another server."),
         },
         {
                 .code = "ds_wrong",
                 .detail = "unknown_key",
+                .headline = N_("your pool has an unknown DS record"),
                 .text = N_("{parent} has a DS record for {pool} that does not match any publisher's key. If "
                            "it is a typo, one name server will fail validation. If the key is someone "
                            "else's, they can forge the zone."),
@@ -500,6 +502,7 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "ds_wrong",
                 .detail = "unused",
+                .headline = N_("your pool has an unused DS record"),
                 .text = N_("{parent} still has a DS record for {member}, who does not run a name server for "
                            "{pool}. That key can still sign the zone."),
         },
@@ -643,7 +646,6 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mx_addresses_wrong",
                 .detail = "wrong_host",
-                .headline = N_("your MX points to an address that is not one of your relays"),
                 .text = N_("Your MX host {host} resolves to {address}, where {member} no longer responds. "
                            "Whoever has that address can receive or bounce your mail."),
         },
@@ -657,18 +659,21 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "mx_addresses_wrong",
                 .detail = "missing",
+                .headline = N_("your MX host has no address for {member}"),
                 .text = N_("Your relay {member} is not receiving any of your mail. Your MX host {host} has "
                            "no A record for it."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "draining",
+                .headline = N_("your MX still points to {member}"),
                 .text = N_("{member} is draining or about to leave. Your MX host {host} still resolves to "
                            "its address, {address}. You can ignore this if {member} will be back soon."),
         },
         {
                 .code = "mx_addresses_wrong",
                 .detail = "dynamic",
+                .headline = N_("your MX points to a dynamic address"),
                 .text = N_("Your MX host {host} resolves to {member}'s dynamic address, {address}. When that "
                            "address changes, someone else may receive your mail."),
         },

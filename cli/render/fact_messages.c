@@ -11,6 +11,7 @@
 const struct message_template fact_templates[] = {
         {
                 .code = "wrong_permissions",
+                .headline = N_("a file has the wrong permissions"),
                 .text = N_("{path} is writable by users other than root."),
                 .remedy = "  {steps}",
         },
@@ -26,23 +27,27 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "meshd_down",
+                .headline = N_("your mail is not being monitored"),
                 .text = N_("meshd is not running."),
                 .quote = N_("Its last log line:"),
                 .remedy = "  meshctl service restart meshd",
         },
         {
                 .code = "port_in_use",
+                .headline = N_("a port is already in use"),
                 .text = N_("Another program is using port {port}, which this server needs."),
                 .quote = N_("The program is:"),
                 .remedy = "{steps}",
         },
         {
                 .code = "setup_missing",
+                .headline = N_("part of the setup is missing"),
                 .text = "{plan}",
                 .remedy = "  meshctl setup {part}",
         },
         {
                 .code = "loopback_filtered",
+                .headline = N_("your firewall is filtering loopback traffic"),
                 .text = N_("The firewall must accept all packets on lo, not just those from 127.0.0.0/8. "
                            "Save the rules below in your firewall's configuration too, or they will be lost "
                            "on reboot."),
@@ -50,6 +55,7 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "firewall_blocks",
+                .headline = N_("a port may be closed"),
                 .text = N_("The firewall appears to block {ports}. Save the rules below in your firewall's "
                            "configuration too, or they will be lost on reboot."),
                 .remedy = "{steps}",
@@ -66,18 +72,21 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "tinc_address_stale",
+                .headline = N_("tinc has your old address"),
                 .text = N_("tinc lists this server's address as {address}, but it is now {public_address}."),
                 .remedy = N_("Update this line in {path} and ask your friends to do the same:\n"
                              "  Address = {public_address}"),
         },
         {
                 .code = "tinc_single_link",
+                .headline = N_("your VPN has only one link"),
                 .text = N_("Your VPN depends on {host} to find your other friends. If that server is down "
                            "when yours starts, no one will be able to reach you."),
                 .remedy = "{steps}",
         },
         {
                 .code = "spf_mx",
+                .headline = N_("SPF for {domain} is missing your mail server"),
                 .text = N_("The SPF record for {domain} relies on \"mx\". Without your old MX record, that "
                            "covers only your relays, so mail that you send will be rejected."),
                 .remedy = N_("Add this to the record, right after v=spf1:\n"
@@ -85,6 +94,7 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "mta_sts_step",
+                .headline = N_("MTA-STS for {domain} is not fully set up"),
                 .text = N_("The MTA-STS policy for {domain} is out of date. It should list exactly those "
                            "relays that have a valid certificate."),
                 .remedy = "{steps}",
@@ -121,17 +131,20 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "exit_without_dane",
+                .headline = N_("this exit cannot use DANE"),
                 .text = N_("The resolver {address} does not validate DNSSEC, so this exit delivers mail "
                            "without checking DANE."),
                 .remedy = "{steps}",
         },
         {
                 .code = "ntp_off",
+                .headline = N_("your clock may drift"),
                 .text = N_("The clock is not synchronized with NTP. It currently reads {time}."),
                 .remedy = "  {steps}",
         },
         {
                 .code = "check_not_run",
+                .headline = N_("a check could not run"),
                 .text = "{test}",
                 .quote = N_("The error was:"),
         },

@@ -345,6 +345,7 @@ static const char *select_remedy(const struct message_template *template, const 
 struct finding_text finding_text_new(const json_t *view, const json_t *finding)
 {
 	static const struct message_template unknown = {
+	        .headline = "{code}",
 	        .text = N_("meshd reports {code}, which this version of meshctl does not recognize."),
 	        .remedy = "  meshctl service restart meshd",
 	};
@@ -412,9 +413,8 @@ void finding_print_item(FILE *out, const json_t *view, const json_t *finding)
 {
 	struct finding_text text = finding_text_new(view, finding);
 
-	fprintf(out, STYLE_STRONG "%s%s%s" STYLE_END "\n",
-	        field_flag(finding, "needs_action") ? _("Problem:") : _("Note:"),
-	        text.headline[0] != '\0' ? " " : "", text.headline);
+	fprintf(out, STYLE_STRONG "%s %s" STYLE_END "\n",
+	        field_flag(finding, "needs_action") ? _("Problem:") : _("Note:"), text.headline);
 	finding_print(out, view, finding, 2);
 	finding_text_free(&text);
 }

@@ -30,6 +30,8 @@ struct message_template message_template_find(const char *code, const char *deta
 	if (general == NULL)
 		return template;
 	template = special != NULL ? *special : *general;
+	if (template.headline == NULL)
+		template.headline = general->headline;
 	template.remedy = general->remedy;
 	template.removal_remedy = general->removal_remedy;
 	template.self_remedy = general->self_remedy;

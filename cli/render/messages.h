@@ -49,11 +49,15 @@ struct message_template {
 	const char *detail;
 	/* If set, the entry applies to this failure only, and must come before the code's general entry. */
 	const char *failure;
-	const char *headline; /* one-line summary, starting in lowercase; or NULL */
-	const char *text;     /* describes the problem */
-	const char *caveat;   /* follows the text if the finding has a detail; or NULL */
-	const char *quote;    /* introduces the finding's quoted `reason`; NULL if it has none */
-	const char *impact;   /* what happens to mail in the meantime, printed after the quotation; or NULL */
+	/*
+	 * The title for screens, alerts and events, starting in lowercase. It may use only {member}, {domain}
+	 * and {pool}, since events record little else. If NULL, the general entry supplies it.
+	 */
+	const char *headline;
+	const char *text;   /* describes the problem */
+	const char *caveat; /* follows the text if the finding has a detail; or NULL */
+	const char *quote;  /* introduces the finding's quoted `reason`; NULL if it has none */
+	const char *impact; /* what happens to mail in the meantime, printed after the quotation; or NULL */
 	/* Sentences, with commands and records on indented lines. NULL if the operator can only wait. */
 	const char *remedy;
 	/* Replaces the remedy if the finding has "is_removable", meaning that deletion is safe to advise. */

@@ -18,6 +18,7 @@ const struct message_template warning_templates[] = {
         /* This server */
         {
                 .code = "no_role",
+                .headline = N_("this server is not in use yet"),
                 .text = N_(
                         "This server has no role yet. It can receive your mail, relay for friends, or both."),
                 .remedy = N_("If this server hosts mailboxes, add their domain:\n"
@@ -34,12 +35,14 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "config_invalid",
+                .headline = N_("your configuration has an error"),
                 .text = N_("A configuration file is invalid, so meshd is still using the last working "
                            "configuration. {config_error}"),
                 .remedy = "{config_remedy}",
         },
         {
                 .code = "listen_failed",
+                .headline = N_("meshd cannot open its port"),
                 .text = N_("Friends cannot connect because meshd cannot listen on {vpn_address}."),
                 .quote = N_("The error was:"),
                 .remedy = N_("Find the program that is using the port:\n"
@@ -50,6 +53,7 @@ const struct message_template warning_templates[] = {
         {
                 .code = "resolver_down",
                 .failure = "no-configured-resolver",
+                .headline = N_("DNS lookups are failing"),
                 .text = N_("None of the resolvers in meshd.conf is working, so meshd cannot look up any "
                            "domain."),
                 .remedy = N_("To use the system's resolver instead, run:\n"
@@ -57,6 +61,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "resolver_down",
+                .headline = N_("DNS lookups are failing"),
                 .text = N_("This machine's DNS resolver is not working. Your outbound mail is being "
                            "deferred, and meshd cannot look up any domain."),
                 .remedy = N_("Put a working resolver, such as your provider's, in /etc/resolv.conf:\n"
@@ -68,11 +73,13 @@ const struct message_template warning_templates[] = {
         {
                 .code = "pending",
                 .detail = "resolver",
+                .headline = N_("still testing your DNS resolver"),
                 .text = N_("meshd could not test this machine's DNS resolver and will keep trying."),
                 .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "alert_not_sent",
+                .headline = N_("alerts are failing"),
                 .text = N_("The last alert could not be sent, so you may not be notified of problems. meshd "
                            "will keep trying."),
                 .quote = N_("The last attempt failed with:"),
@@ -97,21 +104,18 @@ const struct message_template warning_templates[] = {
         {
                 .code = "outbound_stuck",
                 .detail = "no_smarthost",
-                .headline = N_("outbound mail is not reaching an exit"),
                 .text = N_("Your mail server's smarthost setting no longer points to port 925, so outbound "
                            "mail bypasses your exits."),
         },
         {
                 .code = "outbound_stuck",
                 .detail = "login",
-                .headline = N_("outbound mail is not reaching an exit"),
                 .text = N_("The last {count} logins on port 925 failed. Your mail server cannot send until "
                            "it logs in."),
         },
         {
                 .code = "outbound_stuck",
                 .detail = "deferred",
-                .headline = N_("outbound mail is not reaching an exit"),
                 .text = N_("The last {count} attempts to hand mail to an exit were deferred."),
                 .quote = N_("The last attempt failed with:"),
                 .impact = N_("Your mail server will retry for a few days, then bounce the mail."),
@@ -143,11 +147,13 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "outbound_incomplete",
+                .headline = N_("outbound mail is not fully set up"),
                 .text = N_("No exit is configured, so mail submitted on port 925 cannot be sent."),
                 .remedy = "  meshctl setup outbound",
         },
         {
                 .code = "smarthost_down",
+                .headline = N_("the smarthost port is unavailable"),
                 .text = N_("Your mail server cannot send through your exits. The ingress cannot listen on "
                            "port 925."),
                 .quote = N_("The error was:"),
@@ -172,6 +178,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "exit_fails",
+                .headline = N_("you cannot send mail through {member}"),
                 .text = N_("Your exit {member} is not accepting your mail."),
                 .quote = N_("The test failed with:"),
                 .impact = N_("Unless another exit accepts it, outbound mail waits on your mail server and "
@@ -193,6 +200,7 @@ const struct message_template warning_templates[] = {
         {
                 .code = "exit_needs_attention",
                 .detail = "stuck",
+                .headline = N_("outbound mail is delayed at {member}"),
                 .text = N_("Your exit {member} reports that your mail has been stuck for over an hour. This "
                            "affects {recipients}."),
                 .quote = N_("The last attempt failed with:"),
@@ -200,6 +208,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "exit_needs_attention",
+                .headline = N_("mail sent through {member} may be rejected"),
                 .text = N_("Your exit {member} reports that its PTR record or HELO name is wrong. Many "
                            "servers will reject its mail."),
                 .remedy = N_("Ask {member} to run:\n"
@@ -207,6 +216,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "spf_lacks_exit",
+                .headline = N_("SPF for {domain} is missing an exit"),
                 .text = N_("The SPF record for {domain} does not include your exit {member} ({address}). "
                            "Your mail may be rejected or marked as spam."),
                 .remedy = N_("Publish this as the domain's only SPF record:\n"
@@ -214,6 +224,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "spf_lists_former_exit",
+                .headline = N_("SPF for {domain} allows a former exit"),
                 .text = N_("The SPF record for {domain} still lists {address}, which is no longer one of "
                            "your exits. Whoever has that address, now or later, can send mail in your name."),
                 .remedy = N_("Edit the record to remove ip4:{address} from it. If that machine still sends "
@@ -238,6 +249,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "exit_name_wrong",
+                .headline = N_("this exit's name and address don't match"),
                 .text = N_("Your address {address} has no PTR record."),
                 .impact = N_("Your friends' mail is still being sent, but many servers will reject it."),
                 .remedy = N_("Choose a host name that resolves to {address} and ask your provider to set it "
@@ -289,6 +301,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "own_server_unsafe",
+                .headline = N_("your mail server needs a change to work with the relay"),
                 .text = N_("Your mail server and the relay communicate on a port above 1023. Any local user "
                            "could take over that port and read your mail. Use ports 26 and 27 instead."),
                 .remedy = N_("To see what to change in your mail server, run:\n"
@@ -313,11 +326,13 @@ const struct message_template warning_templates[] = {
         {
                 .code = "pending",
                 .detail = "relay_mta",
+                .headline = N_("still testing your relay"),
                 .text = N_("meshd could not test whether your relay is responding."),
                 .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "domain_unclaimed",
+                .headline = N_("mail is waiting for a domain that you have not added"),
                 .text = N_("Mail for {domain} is being deferred. Its MX record points to this machine, but "
                            "it is not one of your domains. Unless your server hosts its mailboxes or is its "
                            "backup MX, ask the domain's owner to delete that record."),
@@ -333,6 +348,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "certificate_unusable",
+                .headline = N_("your TLS certificate is unusable"),
                 .text = N_("The relay cannot load your TLS certificate. A file is missing, or the key does "
                            "not match. The relay is using the last working certificate, or a self-signed one "
                            "if there was none."),
@@ -346,23 +362,27 @@ const struct message_template warning_templates[] = {
         {
                 .code = "certificate_unusable",
                 .detail = "expiring",
+                .headline = N_("your TLS certificate needs renewing"),
                 .text = N_("Your TLS certificate has expired or is about to. Senders that verify it cannot "
                            "deliver to this relay after it expires."),
         },
         {
                 .code = "renewal_overdue",
+                .headline = N_("certificate renewal is failing"),
                 .text = N_("The relay's certificate could not be renewed. It is invalid or expires within 14 "
                            "days. Senders that enforce a friend's MTA-STS policy require a valid one."),
                 .remedy = "  meshctl setup certificate",
         },
         {
                 .code = "observe_mode",
+                .headline = N_("observe mode is on"),
                 .text = N_("meshd is in observe mode and is not making any changes."),
                 .remedy = N_("To resume normal operation, run:\n"
                              "  meshctl config set observe no"),
         },
         {
                 .code = "draining",
+                .headline = N_("this relay is out of service"),
                 .text = N_("This relay is draining. It has asked to be withdrawn from DNS, but still accepts "
                            "any mail that arrives."),
                 .remedy = N_("To put it back in service, run:\n"
@@ -380,6 +400,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "queue_listing_failed",
+                .headline = N_("cannot read your relay's queue"),
                 .text = N_("meshd cannot list your relay's queue, so it cannot enforce queue quotas."),
                 .quote = N_("The error was:"),
                 .impact = N_("If a friend's server is down, the relay may defer their mail instead of "
@@ -388,6 +409,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "state_not_writable",
+                .headline = N_("meshd cannot save its state"),
                 .text = N_("meshd cannot write the relay's lookup tables."),
                 .quote = N_("The error was:"),
                 .remedy = N_("Restore the ownership of its files:\n"
@@ -405,12 +427,14 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "zone_update_failed",
+                .headline = N_("zone updates are failing"),
                 .text = N_("meshd cannot update the zone {pool} and is keeping the previous version. Please "
                            "report this as a bug."),
                 .quote = N_("The error was:"),
         },
         {
                 .code = "public_address_changed",
+                .headline = N_("your public address has changed"),
                 .text = N_("This server's public address changed from {public_address} to {address}. Mail "
                            "that you send may be rejected until you update DNS."),
                 .remedy =
@@ -428,6 +452,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "public_address_unknown",
+                .headline = N_("your public address is unknown"),
                 .text = N_(
                         "meshd cannot determine this server's public IPv4 address. Behind NAT, \"auto\" "
                         "requires the managed VPN and an IPv4 connection to a publisher or to two friends."),
@@ -436,6 +461,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "public_host_unresolved",
+                .headline = N_("your dynamic DNS name does not resolve"),
                 .text = N_("Cannot resolve {host}, this server's public name. meshd is using the last known "
                            "address."),
                 .quote = N_("The error was:"),
@@ -444,11 +470,13 @@ const struct message_template warning_templates[] = {
         {
                 .code = "pending",
                 .detail = "port25",
+                .headline = N_("still testing your port 25"),
                 .text = N_("The publishers are testing whether this server is reachable from the Internet. "
                            "This takes a few minutes."),
         },
         {
                 .code = "port25_unreachable",
+                .headline = N_("senders cannot reach your relay"),
                 .text = N_("Your relay is not reachable from the Internet at {public_address}, port 25."),
                 .remedy = N_("Open port 25 in your firewall and router, and ask your provider whether they "
                              "block it.\n"
@@ -474,6 +502,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "client_hidden_remote",
+                .headline = N_("your mail server cannot see senders' IP addresses"),
                 .text = N_("Your mail server is on another machine and sees this machine's IP address "
                            "instead of the sender's. Legitimate mail may fail SPF, and blocklists don't "
                            "work. If it trusts this machine, it will accept forged mail."),
@@ -485,6 +514,7 @@ const struct message_template warning_templates[] = {
         /* DNS for local domains */
         {
                 .code = "dns_self_hosted_only",
+                .headline = N_("{domain} has no secondary name server"),
                 .text = N_("This machine is the only name server for {domain}. If it goes down, senders "
                            "cannot find your relays, so your mail will not be queued there."),
                 .remedy = N_("Ask a friend to host a secondary name server for {domain}, and add it at your "
@@ -496,6 +526,7 @@ const struct message_template warning_templates[] = {
         /* The pool's name servers */
         {
                 .code = "own_ns_not_set_up",
+                .headline = N_("your name server is not fully set up"),
                 .text = N_("{pool} has no NS record for your name server yet."),
                 .remedy = "  meshctl setup publisher",
         },
@@ -506,6 +537,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "own_ns_frozen",
+                .headline = N_("your retired name server is still in use"),
                 .text = N_("You no longer publish {pool}, but senders still query your name server {host}. "
                            "Its copy of the zone is going stale."),
                 .remedy = N_("Ask a friend with a relay to run:\n"
@@ -528,6 +560,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "single_name_server",
+                .headline = N_("your pool needs a second name server"),
                 .text = N_("Your pool {pool} has only one name server. If it goes down, everyone's mail is "
                            "deferred and bounces after a few days."),
                 .remedy = N_("Ask {member} to run:\n"
@@ -536,11 +569,13 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "no_second_publisher",
+                .headline = N_("your pool needs a second name server"),
                 .text = N_("{pool} has only one name server, and no other relay can run a second one. If it "
                            "goes down, mail is deferred and bounces after a few days."),
         },
         {
                 .code = "own_ns_down",
+                .headline = N_("your name server is down"),
                 .text = N_("Your name server is not responding."),
                 .quote = N_("The error was:"),
                 .remedy = N_("Set up your name server again:\n"
@@ -549,6 +584,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "ns_stale",
+                .headline = N_("a name server for your pool is out of date"),
                 .text = N_(
                         "The name server {host} has a stale copy of {pool}. This was first noticed {since}."),
                 .remedy = N_(
@@ -557,6 +593,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "dnssec_ready",
+                .headline = N_("you can turn on DNSSEC for your pool"),
                 .text = N_("{pool} is ready for DNSSEC. Once {parent} has the DS records, senders can verify "
                            "the relays with DANE."),
                 .remedy = N_("For instructions, run:\n"
@@ -564,6 +601,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "ds_not_validated",
+                .headline = N_("DNSSEC validation is failing on this server"),
                 .text = N_("This server cannot validate the DS records for {pool}."),
                 .quote = N_("The error was:"),
                 .impact = N_("Until it can, it will neither add a new publisher's key nor drop a stolen one. "
@@ -575,6 +613,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "ns_faulty",
+                .headline = N_("a name server for your pool is failing"),
                 .text = N_("Validating resolvers reject answers from the name server {host}: {detail}. Some "
                            "of them don't try another server."),
                 .remedy = N_("Ask {member} to run:\n"
@@ -601,17 +640,20 @@ const struct message_template warning_templates[] = {
         {
                 .code = "ns_faulty",
                 .detail = "publisher_silent",
+                .headline = N_("a name server for your pool is out of date"),
                 .text = N_("The name server {host} is up, but {member}'s meshd is not responding. Its copy "
                            "of {pool} is going stale, so mail may be deferred or bounce."),
         },
         {
                 .code = "ns_faulty",
                 .detail = "expiring",
+                .headline = N_("a name server for your pool is out of date"),
                 .text = N_("The name server {host} has a stale copy of {pool}. Its signatures expire in "
                            "{days}."),
         },
         {
                 .code = "mx_without_tlsa",
+                .headline = N_("an MX host for {domain} has no TLSA record"),
                 .text = N_("{host}, an MX host for {domain}, has no TLSA record that senders can validate. "
                            "An attacker could impersonate that host, so DANE does not protect the domain."),
                 .remedy = N_("If that host is in the pool, run:\n"
@@ -630,6 +672,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "single_path_to_publishers",
+                .headline = N_("all your mail depends on {member}"),
                 .text = N_("{member} is your only link to the publishers and could block or intercept all "
                            "your mail. If that server goes down, changes to your relays will not reach DNS."),
                 .remedy = N_("Pick a second friend from the member list, ideally a publisher:\n"
@@ -640,6 +683,7 @@ const struct message_template warning_templates[] = {
         /* Friends and their mail */
         {
                 .code = "friend_left",
+                .headline = N_("{member} has left"),
                 .text = N_("{member} has left the community and no longer relays for you. You don't need to "
                            "change your MX record."),
                 .remedy =
@@ -650,6 +694,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_removed_us",
+                .headline = N_("{member} is no longer your friend"),
                 .text = N_("{member} has removed you as a friend, so you no longer relay new mail for each "
                            "other. Queued mail is still delivered unless {member} blocks you."),
                 .remedy = N_("If this was a mistake, send {member} your key line:\n"
@@ -659,6 +704,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "former_friend_away",
+                .headline = N_("mail for a former friend is stuck here"),
                 .text = N_("This relay cannot deliver to your former friend {member}. It still has "
                            "{messages} queued for {domain}."),
                 .quote = N_("The last attempt failed with:"),
@@ -671,6 +717,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_behind_nat",
+                .headline = N_("NAT is blocking your link to {member}"),
                 .text = N_(
                         "You cannot connect to {member} because both servers are behind NAT. Neither has a "
                         "public IPv4 address that the other can reach. Your other friends are not affected."),
@@ -683,6 +730,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_address_changed",
+                .headline = N_("{member} has a new VPN address"),
                 .text = N_("{member} is announcing a new VPN address, {address}. Their mail still goes to "
                            "the address in your friends file."),
                 .remedy = N_("Confirm the change with {member}, then run:\n"
@@ -690,6 +738,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "relay_withdrawn",
+                .headline = N_("{member} is not relaying your mail"),
                 .text = N_("Your relay {member} was withdrawn from DNS. Test messages through it are "
                            "failing: {detail}."),
                 .quote = N_("The last result from {member}:"),
@@ -716,6 +765,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "messages_on_hold",
+                .headline = N_("{member} is holding your mail"),
                 .text = N_("{member} reports that messages for {domain} are on hold in its queue."),
                 .remedy = N_("Ask {member} to run:\n"
                              "  {remote}meshctl queue release {domain}"),
@@ -724,6 +774,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "queued_mail_lost",
+                .headline = N_("queued mail was lost at {member}"),
                 .text = N_(
                         "{member} reports that its relay queue was deleted {since}. At the last count, it "
                         "held {messages} for you. That mail is lost, and the senders will not be notified."),
@@ -733,6 +784,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "queue_deleted",
+                .headline = N_("this relay lost its queue"),
                 .text = N_("Your relay's queue was deleted {since}. At the last count, it held {messages}. "
                            "That mail is lost, and the senders will not be notified."),
                 .remedy = N_("Find the senders and recipients in the log, which is kept for only two days:\n"
@@ -742,6 +794,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "mail_expiring",
+                .headline = N_("queued mail for {member} will bounce soon"),
                 .text = N_("Mail for {member} is about to expire. This relay has {messages} queued, and the "
                            "oldest will bounce after {expired}."),
                 .caveat = N_("The queue lifetime is already at its maximum."),
@@ -756,6 +809,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "mail_expired",
+                .headline = N_("some of your mail expired at {member}"),
                 .text = N_("{member} reports that mail for you expired in its queue: {messages}, most "
                            "recently on {expired}. The senders may not have received a bounce."),
                 .remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
@@ -767,6 +821,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_mail_expired",
+                .headline = N_("queued mail for {member} has expired"),
                 .text = N_("Mail for {member} expired in this relay's queue: {messages}, most recently on "
                            "{expired}. The senders may not have received a bounce."),
                 .remedy = N_("Let {member} know. Their server will not report this until it reconnects, and "
@@ -774,6 +829,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "absence_notice_failed",
+                .headline = N_("cannot notify {member} of an outage"),
                 .text = N_("This relay cannot deliver mail to {member} or send an outage notice to their "
                            "alert address. It retries every hour."),
                 .quote = N_("The last attempt failed with:"),
@@ -782,6 +838,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_not_connected",
+                .headline = N_("{member} is not connected"),
                 .text = N_("{member} is not connected. It may be down, or it may have an old address for "
                            "this server."),
                 .remedy = N_("Check that this server's public address is still {public_address}.\n"
@@ -792,12 +849,14 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "friend_home_down",
+                .headline = N_("cannot deliver to {member}"),
                 .text = N_("{member}'s server is not accepting mail from this relay. This was first noticed "
                            "{since}."),
                 .quote = N_("The last attempt failed with:"),
         },
         {
                 .code = "friend_quota_used_up",
+                .headline = N_("cannot queue more mail for {member}"),
                 .text = N_("{member}'s queue quota is full. This relay has {messages} queued for {member} "
                            "and will not queue any more."),
                 .remedy = N_("To see why the mail is not being delivered, run:\n"
@@ -807,6 +866,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "blocked_mail_on_hold",
+                .headline = N_("mail for a blocked member is on hold"),
                 .text = N_("This relay is holding mail from before you blocked {member}: {messages} for "
                            "{domain}. That mail stays on hold until you release it or it expires. No new "
                            "mail is accepted."),
@@ -818,6 +878,7 @@ const struct message_template warning_templates[] = {
         /* Friend requests and unknown peers */
         {
                 .code = "friend_request",
+                .headline = N_("a member wants to be your friend"),
                 .text = N_("You have a friend request from a member using the name {member}. Anyone can "
                            "choose any name, so confirm this key with them directly: {key}"),
                 .remedy = N_("If you know this person and the key matches, run:\n"
@@ -827,6 +888,7 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "unknown_peer",
+                .headline = N_("a connection from an unknown key was refused"),
                 .text = N_("An unknown peer is trying to connect from {address}."),
                 .remedy = N_("If it belongs to a friend, ask for their key line and paste it into:\n"
                              "  meshctl friend add"),

@@ -77,6 +77,7 @@ static void write_footer(FILE *out)
 /* Writes one finding (unless NULL) and increments `*count`. The first finding also opens the section. */
 static void write_finding(FILE *out, const json_t *status, const json_t *finding, unsigned *count)
 {
+	bool is_problem = field_flag(finding, "needs_action");
 	struct finding_text text;
 
 	if (!json_is_object(finding))
@@ -84,8 +85,8 @@ static void write_finding(FILE *out, const json_t *status, const json_t *finding
 	if ((*count)++ == 0)
 		html(out, "<section id='findings'><h2>%s</h2>\n", _("Needs attention"));
 	text = finding_text_new(status, finding);
-	html(out, "<div class='finding %s'><p>%s %s</p>",
-	        field_flag(finding, "needs_action") ? TONE_BAD : TONE_UNSURE, text.text, text.quote);
+	html(out, "<div class='finding %s'><h3>%s %s</h3><p>%s %s</p>", is_problem ? TONE_BAD : TONE_UNSURE,
+	        is_problem ? _("Problem:") : _("Note:"), text.headline, text.text, text.quote);
 	if (text.quote[0] != '\0')
 		html_quotation(out, reason_label(finding).text);
 	if (text.impact[0] != '\0')

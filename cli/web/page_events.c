@@ -28,7 +28,6 @@ static const struct event_text {
 } event_texts[] = {
         {"started", TONE_PLAIN, N_("meshd started."), false},
         {"stopped", TONE_PLAIN, N_("meshd stopped."), false},
-        {"configuration_reloaded", TONE_PLAIN, N_("Configuration reloaded."), false},
         {"configuration_rejected", TONE_BAD, N_("Invalid configuration; still using the previous one."),
                 false},
         {"vpn_address_missing", TONE_BAD, N_("The VPN went down."), false},
@@ -76,61 +75,25 @@ static const struct event_text *find_event_text(const json_t *event)
 	return NULL;
 }
 
-static bool is_local_domain(const json_t *status, const char *name)
+static const char *text_or(const json_t *object, const char *field, const char *fallback)
 {
-	return find_by_field(json_object_get(status, "domains"), "domain", name) != NULL;
+	return field_equals(object, field, "") ? fallback : field_text(object, field);
 }
 
-/*
- * Returns a new object with a value for each placeholder in `title`. Events carry fewer fields than findings,
- * so this fills the gaps: "domain" doubles as the host, and members other than friends have no name.
- */
-static json_t *title_values_new(const char *title, const json_t *event, const json_t *status)
-{
-	const char *domain = field_text(event, "domain"), *pool = field_text(status, "pool");
-	const char *dot = strchr(pool, '.');
-	json_t *values = json_deep_copy(event);
-
-	json_object_set_new(values, "pool", json_string(pool));
-	json_object_set_new(values, "parent", json_string(dot != NULL ? dot + 1 : ""));
-	if (!is_local_domain(status, domain))
-		json_object_set_new(values, "host", json_string(domain));
-	if (field_equals(event, "member", ""))
-		json_object_set_new(values, "member", json_string(_("another member")));
-	for (const char *at = strchr(title, '{'); at != NULL; at = strchr(at + 1, '{')) {
-		char name[32];
-
-		snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "}"), at + 1);
-		if (field_equals(values, name, ""))
-			json_object_set_new(values, name, json_string("..."));
-	}
-	return values;
-}
-
-/* Writes the finding's headline or first clause, falling back to its code if it is unknown. */
+/* Writes the title of the event's finding, or its code if this version has no such finding. */
 static void write_cause(FILE *out, const json_t *event, const json_t *status)
 {
 	struct message_template template = message_template_find(
 	        field_text(event, "cause"), field_text(event, "detail"), field_text(event, "failure"));
-	char title[512];
+	json_t *values = json_pack("{ss ss ss}", "member", text_or(event, "member", _("another member")),
+	        "domain", field_text(event, "domain"), "pool", text_or(status, "pool", _("your pool")));
+	char *title = fill_template(template.headline, values);
 
-	if (template.code == NULL) {
+	if (template.code != NULL)
+		html(out, " %s", title);
+	else
 		html(out, " <code>%s %s</code>", field_text(event, "cause"), field_text(event, "domain"));
-		return;
-	}
-	snprintf(title, sizeof title, "%s", _(template.headline != NULL ? template.headline : template.text));
-	for (char *at = title; (at = strpbrk(at, ".:")) != NULL; at++) {
-		if (strchr(" \n", at[1]) != NULL) { /* ends a clause, unlike the dot in "meshd.conf" */
-			*at = '\0';
-			break;
-		}
-	}
-
-	json_t *values = title_values_new(title, event, status);
-	char *text = fill_template(title, values);
-
-	html(out, " <small>%s</small>", text);
-	free(text);
+	free(title);
 	json_decref(values);
 }
 

@@ -543,7 +543,7 @@ static void replace(struct warnings *warnings, struct context *ctx, struct warni
 	for (unsigned i = 0; i < warnings->count; i++) {
 		struct event event = finding_event(&warnings->list[i], EVENT_WARNING_CLEARED);
 
-		event.reason = NO_REASON;
+		event.reason.text[0] = '\0'; /* keep the failure, which may select the title */
 		if (find_same(scan->list, scan->count, &warnings->list[i]) == NULL)
 			context_event(ctx, &event);
 	}

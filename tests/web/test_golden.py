@@ -4,9 +4,11 @@
 After an intended change, run this and review the diff: UPDATE_SCREENS=1 pytest tests/web/test_golden.py
 """
 
+import json
 import re
 from pathlib import Path
 
+from tests.support.build import SOURCE
 from tests.support.golden import assert_golden, changed_lines
 
 HERE = Path(__file__).parent
@@ -51,3 +53,11 @@ def test_page_markup(site):
 def test_metric_samples(site):
     samples = re.sub(r"(?m)^#.*\n", "", site.request("/metrics").text)
     assert_golden(HERE / "metrics.txt", [("answers.json", samples)])
+
+
+def test_every_finding_has_a_complete_title_as_an_event(site):
+    for finding in json.loads((SOURCE / "tests/cli/screens/findings.json").read_text(encoding="utf-8")):
+        event = {name: finding[name] for name in ("detail", "failure", "domain") if name in finding}
+        site.answers["log"] = [{**event, "event": "warning_cleared", "cause": finding["code"]}]
+        title = re.search("Resolved: (.*?)</p>", site.request("/").text)[1]
+        assert re.fullmatch(r"\w\S*( [\w(]\S*)+", title), finding

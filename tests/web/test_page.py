@@ -125,23 +125,8 @@ def test_event_text_follows_finding_detail(site, browser):
     site.answers["log"] = [event, {**event, "member": "ana"}]
     browser.open(site.url)
     assert browser.each("#events p") == [
-        "Warning: ana is draining or about to leave",
-        "Warning: another member is draining or about to leave",
-    ]
-
-
-def test_event_with_missing_fields_shows_no_placeholders(site, browser):
-    site.status["pool"] = "mx.libre.example"
-    site.answers["log"] = [
-        {"event": "warning_raised", "cause": "mx_without_tlsa", "domain": "luz.example"},
-        {"event": "warning_raised", "cause": "ns_stale", "domain": "ns.example"},
-        {"event": "warning_raised", "cause": "ds_wrong", "detail": "unknown_key"},
-    ]
-    browser.open(site.url)
-    assert browser.each("#events p") == [
-        "Warning: libre.example has a DS record for mx.libre.example that does not match any publisher's key",
-        "Warning: The name server ns.example has a stale copy of mx.libre.example",
-        "Warning: ..., an MX host for luz.example, has no TLSA record that senders can validate",
+        "Warning: your MX still points to ana",
+        "Warning: your MX still points to another member",
     ]
 
 
