@@ -269,7 +269,7 @@ static enum exit_status remove_friend(
 	if (purge_expired_friends(edit) != EXIT_OK ||
 	        friend_removal_save(edit, friend, former_friend_line(&former).text) != EXIT_OK)
 		return EXIT_FAILED;
-	print(_("%s is no longer your friend. Ask them to run:\n"
+	print(_("%s is no longer your friend. On that server, run:\n"
 	        "  {remote}meshctl friend remove %s\n"),
 	        friend->name, edit->config.settings.name);
 	dependents_print_local_impact(dependents, friend->name);

@@ -30,7 +30,7 @@ static void print_notice(
 		        "The oldest message will be returned to its sender in %s.\n"),
 		        relay, duration);
 		if (config->queue_lifetime_days < QUEUE_LIFETIME_MAX_DAYS)
-			print("%s", _("To keep it longer, ask each relay's operator to run:\n"
+			print("%s", _("To keep it longer, run this on each relay:\n"
 			              "  {remote}meshctl config set queue_lifetime 100\n"));
 	}
 	print("%s", _("\n"

@@ -348,7 +348,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("You have added {member} as a friend, but {member} needs to add you too."),
                 .remedy = N_("Print your key line and send it to {member}:\n"
                              "  meshctl key\n"
-                             "Ask {member} to run this and paste the line:\n"
+                             "On {member}, run this and paste the line:\n"
                              "  {remote}meshctl friend add"),
         },
         {
@@ -377,7 +377,7 @@ const struct message_template diagnosis_templates[] = {
                 .code = "no_relay_offered",
                 .headline = N_("you have no relay yet"),
                 .text = N_("Your friends are connected, but none of them runs a relay."),
-                .remedy = N_("Ask a friend with a public IP address to run:\n"
+                .remedy = N_("On your VPS or a friend's server with a public IP address, run:\n"
                              "  {remote}meshctl setup relay"),
         },
         {
@@ -466,7 +466,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("No name server for {pool} is responding."),
                 .quote = N_("The error was:"),
                 .impact = N_("Mail for the whole community is waiting in senders' queues."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl setup publisher\n"
                              "If the name servers for {parent} are down too, tell that domain's owner."),
                 .self_remedy = N_("Set up your name server again:\n"
@@ -513,13 +513,13 @@ const struct message_template diagnosis_templates[] = {
                         "The name server {host} resolves {mx} to {address}, which is not one of your relays. "
                         "Whoever has that address can receive your mail. If it is a publisher's address, the "
                         "name server may have a stale zone, or its publisher may not know about you."),
-                .remedy = N_("Ask the operator of {host} to run:\n"
+                .remedy = N_("On {host}, run:\n"
                              "  {remote}meshctl doctor\n"
                              "If no member runs that server, check the pool setting. It must be a dedicated "
                              "zone that only meshd manages.\n"
                              "Until this is fixed, use your old MX host instead of {mx}."),
                 .removal_remedy =
-                        N_("Ask the operator of {host} to run:\n"
+                        N_("On {host}, run:\n"
                            "  {remote}meshctl doctor\n"
                            "If that doesn't help, ask the owner of {parent} to delete this DNS record:\n"
                            "  {pool}. NS {host}.\n"
@@ -694,7 +694,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("{domain} is protected by DANE. {pool} has no DS record, so pointing an MX record "
                            "at it would remove that protection."),
                 .impact = N_("For now, your mail arrives as before."),
-                .remedy = N_("Ask each publisher to run:\n"
+                .remedy = N_("On each publisher, run:\n"
                              "  {remote}meshctl dnssec"),
         },
         {
@@ -813,9 +813,9 @@ const struct message_template diagnosis_templates[] = {
                 .impact = N_("{member} is still in DNS, so senders keep using it. A pool withdraws a failing "
                              "relay within minutes, provided that half of your relays remain. Addresses that "
                              "you entered by hand are never withdrawn."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl status"),
-                .removal_remedy = N_("Ask {member} to run:\n"
+                .removal_remedy = N_("On {member}, run:\n"
                                      "  {remote}meshctl status\n"
                                      "If the problem does not get fixed, stop using that relay:\n"
                                      "  meshctl friend deny {handle}"),
@@ -856,10 +856,10 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("For {mx}, the name server {host} returns fewer than half of your relays, or a "
                            "server that does not relay for you. Your mail is being delayed or concentrated "
                            "on too few relays."),
-                .remedy = N_("That server's publisher can see the reason for each relay by running:\n"
+                .remedy = N_("To see the reason for each relay, run this on that server's publisher:\n"
                              "  {remote}meshctl why {domain}"),
                 .removal_remedy =
-                        N_("That server's publisher can see the reason for each relay by running:\n"
+                        N_("To see the reason for each relay, run this on that server's publisher:\n"
                            "  {remote}meshctl why {domain}\n"
                            "If that shows your relays as listed, ask the owner of {parent} to delete this "
                            "DNS record:\n"
@@ -875,7 +875,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
                              "Then check again:\n"
                              "  meshctl check\n"
-                             "If it doesn't arrive, ask {member} to run:\n"
+                             "If it doesn't arrive, run this on {member}:\n"
                              "  {remote}meshctl doctor\n"
                              "If it arrives through another MX host, allow outgoing connections to port 25 "
                              "on this machine."),
@@ -889,7 +889,7 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("{member} is not reachable from the Internet"),
                 .text = N_("Senders cannot reach the relay {member} on port 25."),
                 .quote = N_("The test failed with:"),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl doctor"),
                 .self_remedy = N_("To find the cause, run:\n"
                                   "  meshctl doctor"),
@@ -900,7 +900,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("A different mail server responds at {member}'s public address, so {member} must "
                            "stay out of DNS."),
                 .quote = N_("That server replied:"),
-                .remedy = N_("Ask {member} to set the correct address:\n"
+                .remedy = N_("On {member}, set the correct address:\n"
                              "  {remote}meshctl config set public_address ADDRESS"),
                 .self_remedy = N_("Set the correct address:\n"
                                   "  meshctl config set public_address ADDRESS"),
@@ -911,7 +911,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("{member} reports that it is deferring your mail: {detail}. Senders will retry."),
                 .remedy = N_("Check again:\n"
                              "  meshctl check\n"
-                             "If the problem persists, ask {member} to run:\n"
+                             "If the problem persists, run this on {member}:\n"
                              "  {remote}meshctl why {domain}"),
                 .self_remedy = N_("Check again:\n"
                                   "  meshctl check {domain}"),
@@ -923,7 +923,7 @@ const struct message_template diagnosis_templates[] = {
                            "it can reach your server, it tells senders to retry later."),
                 .remedy = N_("To see why the mail is not being delivered, run:\n"
                              "  meshctl queue\n"
-                             "If you need a larger quota, ask {member} to follow the instructions from:\n"
+                             "If you need a larger quota, run this on {member} for instructions:\n"
                              "  {remote}meshctl status"),
                 .self_remedy = N_("To see why the mail is not being delivered, run:\n"
                                   "  meshctl queue\n"
@@ -943,7 +943,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy =
                         N_("Make sure that no firewall rule blocks or redirects VPN traffic to port {port}:\n"
                            "  nft list ruleset\n"
-                           "If you find nothing wrong, ask {member} to run:\n"
+                           "If you find nothing wrong, run this on {member}:\n"
                            "  {remote}meshctl doctor"),
                 .self_remedy = N_("Restart the ingress and the relay:\n"
                                   "  meshctl service restart ingress relay"),

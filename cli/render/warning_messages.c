@@ -183,7 +183,7 @@ const struct message_template warning_templates[] = {
                 .quote = N_("The test failed with:"),
                 .impact = N_("Unless another exit accepts it, outbound mail waits on your mail server and "
                              "bounces after a few days."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl setup exit\n"
                              "  {remote}meshctl status\n"
                              "Or choose another exit:\n"
@@ -211,7 +211,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("mail sent through {member} may be rejected"),
                 .text = N_("Your exit {member} reports that its PTR record or HELO name is wrong. Many "
                            "servers will reject its mail."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl status"),
         },
         {
@@ -555,7 +555,7 @@ const struct message_template warning_templates[] = {
                 .quote = N_("The test failed with:"),
                 .impact = N_("Your copy of the zone may omit working relays or list dead ones."),
                 .remedy = N_("Allow outgoing connections to port 25 on this machine.\n"
-                             "If they are already allowed, ask {member} to run:\n"
+                             "If they are already allowed, run this on {member}:\n"
                              "  {remote}meshctl doctor"),
         },
         {
@@ -563,9 +563,9 @@ const struct message_template warning_templates[] = {
                 .headline = N_("your pool needs a second name server"),
                 .text = N_("Your pool {pool} has only one name server. If it goes down, everyone's mail is "
                            "deferred and bounces after a few days."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl setup publisher"),
-                .unknown_member = N_("a friend with a relay"),
+                .unknown_member = N_("another relay"),
         },
         {
                 .code = "no_second_publisher",
@@ -616,7 +616,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("a name server for your pool is failing"),
                 .text = N_("Validating resolvers reject answers from the name server {host}: {detail}. Some "
                            "of them don't try another server."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl doctor"),
                 .removal_remedy = N_("Ask the owner of {parent} to delete this DNS record:\n"
                                      "  {pool}. NS {host}."),
@@ -624,7 +624,7 @@ const struct message_template warning_templates[] = {
                                   "{if keep}  meshctl doctor\n"
                                   "{if removable}Ask the owner of {parent} to delete this DNS record:\n"
                                   "{if removable}  {pool}. NS {host}."),
-                .unknown_member = N_("its operator"),
+                .unknown_member = N_("that name server"),
         },
         {
                 .code = "ns_faulty",
@@ -743,9 +743,9 @@ const struct message_template warning_templates[] = {
                            "failing: {detail}."),
                 .quote = N_("The last result from {member}:"),
                 .impact = N_("It will be restored automatically once a test message arrives."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl status"),
-                .removal_remedy = N_("Ask {member} to run:\n"
+                .removal_remedy = N_("On {member}, run:\n"
                                      "  {remote}meshctl status\n"
                                      "If that relay is gone for good, run:\n"
                                      "  meshctl friend deny {handle}"),
@@ -767,7 +767,7 @@ const struct message_template warning_templates[] = {
                 .code = "messages_on_hold",
                 .headline = N_("{member} is holding your mail"),
                 .text = N_("{member} reports that messages for {domain} are on hold in its queue."),
-                .remedy = N_("Ask {member} to run:\n"
+                .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl queue release {domain}"),
                 .self_remedy = N_("To release them, run:\n"
                                   "  meshctl queue release {domain}"),
@@ -778,8 +778,8 @@ const struct message_template warning_templates[] = {
                 .text = N_(
                         "{member} reports that its relay queue was deleted {since}. At the last count, it "
                         "held {messages} for you. That mail is lost, and the senders will not be notified."),
-                .remedy = N_("The relay's log shows who wrote to you, but is kept for only two days. Ask "
-                             "{member} to run:\n"
+                .remedy = N_("The relay's log shows who wrote to you, but is kept for only two days. On "
+                             "{member}, run:\n"
                              "  {remote}meshctl service log relay"),
         },
         {
@@ -813,7 +813,7 @@ const struct message_template warning_templates[] = {
                 .text = N_("{member} reports that mail for you expired in its queue: {messages}, most "
                            "recently on {expired}. The senders may not have received a bounce."),
                 .remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
-                             "To keep mail longer in future outages, ask {member} to run:\n"
+                             "To keep mail longer in future outages, run this on {member}:\n"
                              "  {remote}meshctl config set queue_lifetime 100"),
                 .self_remedy = N_("If you were expecting mail, ask the senders to resend it.\n"
                                   "To keep queued mail for 100 days, run:\n"
@@ -844,7 +844,7 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("Check that this server's public address is still {public_address}.\n"
                              "If it has changed, print your new key line:\n"
                              "  meshctl key\n"
-                             "Ask {member} to run this and paste the line:\n"
+                             "On {member}, run this and paste the line:\n"
                              "  {remote}meshctl friend add"),
         },
         {

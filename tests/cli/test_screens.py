@@ -261,12 +261,12 @@ def test_alert_includes_full_remedy(render):
             assert all(f"  {command}\n" in alert for command in commands), finding
 
 
-def test_local_relay_remedy_does_not_say_to_ask_its_operator(render):
+def test_local_relay_remedy_does_not_treat_it_as_another_machine(render):
     codes = "relay_(fails|with|unreach|wrong|not_accepting)|quota_used|messages_on_hold|home_unreachable"
     us = {"name": "luz", "handle": "luz", "is_self": True}
     warnings = [{**each, "member": us} for each in load("findings") if re.match(codes, each["code"])]
     screen = render("status", {**load("status"), "warnings": warnings})
-    assert "service restart relay" in screen and "ask luz" not in screen.lower()
+    assert "service restart relay" in screen and "on luz" not in screen.lower()
 
 
 def test_remedy_deletes_something_only_on_proof_of_harm(render):

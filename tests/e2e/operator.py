@@ -6,7 +6,7 @@ doctor`, or that `status` reports as the cause of another finding. Remedies are 
 
       COMMAND          an indented command, run locally unless the line above says otherwise
       DOMAIN. MX ...   a DNS record to publish
-    Ask NAME to ...    the commands below run on NAME's machine
+    On NAME, ...       the commands below run on NAME's machine
     If ...             this and all later steps apply only if no action has been taken yet
 
 If a command prints another remedy, that remedy is followed too. Tests supply steps other than commands with
@@ -47,8 +47,11 @@ _LINGERING_FINDINGS = {"relay_fails", "publisher_reaches_nobody"}
 # Where to run a remedy that does not identify a member by name.
 _ADDRESSEES = {
     "ask a friend": ["rosa"],
+    "a friend's server": ["rosa"],
+    "on another relay": ["rosa"],
+    "on each of your relays": ["ana", "rosa"],
     "ask your friends": ["ana", "rosa"],
-    "ask each publisher": ["ana"],
+    "on each publisher": ["ana"],
     "on a publisher": ["ana"],
     "on the other machine": ["twin"],
 }
@@ -238,10 +241,10 @@ class Operator:
         for phrase, names in _ADDRESSEES.items():
             if phrase in line.lower():
                 return names
-        asked = re.search(r"[Aa]sk (?:the operator of )?(\w+)\S* to (?:run|follow)", line)
-        if asked and "the operator of" in asked[0] and asked[1] not in self._community.members:
-            return []  # a name server that no member runs
-        return [asked[1] if asked else name]
+        other = re.search(r"(?:\bOn|run this on) (\w+)", line)
+        if not other:
+            return [name]
+        return [other[1]] if other[1] in self._community.members else []  # such as a third-party name server
 
     def _run_command(self, name, addressee, command):
         """Runs a command from `name`'s remedy on the addressee's machine. Returns whether it took action."""

@@ -259,14 +259,14 @@ def test_exit_no_longer_offered(community, luz):
     community.run("vps", "meshctl undo exit")
     remedy = check_for(community, "exit_fails/no_offer")["remedy"]
     assert community.status("luz")["outbound"]["state"] == "broken"
-    community.run("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
+    community.run("vps", "; ".join(dict(steps_in(remedy))["On vps, run:"]))
     check_until_gone(community, "exit_fails")
 
 
 def test_an_exit_that_does_not_answer(community):
     community["vps"].sh(f"systemctl stop {RELAY}")
     remedy = check_for(community, "exit_fails/probe")["remedy"]
-    community.run("vps", "; ".join(dict(steps_in(remedy))["Ask vps to run:"]))
+    community.run("vps", "; ".join(dict(steps_in(remedy))["On vps, run:"]))
     check_until_gone(community, "exit_fails")
 
 
@@ -275,7 +275,7 @@ def test_an_exit_with_a_wrong_helo_name(community):
     vps = community["vps"]
     vps.sh(f"meshctl config set helo_name {community.external.host}; meshctl check")
     remedy = check_for(community, "exit_needs_attention/names")["remedy"]
-    assert "helo_name NAME" in " ".join(vps.sh("; ".join(dict(steps_in(remedy))["Ask vps to run:"])).split())
+    assert "helo_name NAME" in " ".join(vps.sh("; ".join(dict(steps_in(remedy))["On vps, run:"])).split())
     vps.sh(f"meshctl config set helo_name {provider_hostname(vps.public)}; meshctl check")
     check_until_gone(community, "exit_needs_attention")
 

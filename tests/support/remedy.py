@@ -17,4 +17,4 @@ def fix_commands(remedy):
 
 def refers_to_doctor(remedy):
     """Returns whether the first sentence says to run `meshctl doctor` on this machine."""
-    return bool(re.match(r"(?!Ask )[^.\n]*\n  meshctl doctor", remedy))
+    return bool(re.match(r"(?!Ask |On )[^.\n]*\n  meshctl doctor", remedy))

@@ -209,7 +209,7 @@ report_few_certificates() {
 	fi
 	detail=$1
 	shift
-	remedy=$(translate "Ask your friends who relay for you to run:
+	remedy=$(translate "On each of your relays, run:
 		  {remote}meshctl setup certificate")
 	[ -n "$pools" ] || remedy=$(translate "Get a certificate for a host name that points to one of your \
 		relays, for example with certbot. Then, on that relay, run:
