@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Runs or prints the shell scripts in /usr/share/meshd ($MESHD_SHARE in tests). The configuration is passed
- * in the shell variables listed in cli/scripts/lib.sh.
+ * in the shell variables listed in cli/scripts/variables.sh.
  *
  * When a function returns EXIT_FAILED, the error has already been printed.
  */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2317 # meshctl sets the variables; the checks call the helpers
+# shellcheck shell=sh
 #
 # doctor.sh quick|all|offer-mta-sts <STATUS: prints a JSON array of facts about this machine that meshd cannot
 # see. Changes nothing. STATUS is meshd's reply to `status`, or "null" if meshd is not responding. cli/facts.c
@@ -19,7 +19,6 @@ share=$(dirname "$0")
 depth=$1
 status=$(cat)
 
-# shellcheck source=cli/scripts/lib.sh
 . "$share/lib.sh"
 export LC_ALL=C
 command -v jq >/dev/null || die "The jq package is required. Install it and try again."

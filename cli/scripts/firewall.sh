@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and its caller
+# shellcheck shell=sh
 #
 # Inspects this machine's firewall for `meshctl doctor` and `meshctl setup`.
 #
 # This is a heuristic: a port is considered blocked if a chain drops packets by default and none of its rules
 # accepts that port.
+: || . "$share/variables.sh" # for shellcheck
 
 # list_rules: prints the nftables and iptables rules, or fails if neither can be listed. nft may be missing,
 # since ufw and Docker need only iptables.

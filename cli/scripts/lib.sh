@@ -1,39 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with meshctl and the other scripts
+# shellcheck shell=sh
 #
 # Shared functions for the scripts that run as root. `meshctl setup PART` prepends this file to the part's
-# script; the other scripts source it. meshctl (cli/script.c) sets these variables:
-#
-#   net                  the network's name
-#   meshctl              for printed commands: "meshctl", plus --net if there are several networks
-#   etc, var, share      /etc/meshd/NET, /var/lib/meshd/NET, and this directory
-#   tinc, wireguard      /etc/tinc/NET and /etc/wireguard, whether or not they exist
-#   vpn                  tinc or wireguard if `meshctl init` created the VPN; otherwise empty
-#   name, key, host      the member's name, KEY, and host label in the pool zone;
-#                        key and host are empty if the key file is unreadable
-#   labels               our KEY16 and each friend's, separated by spaces
-#   mta                  the operator's mail server: postfix, exim or other
-#   vpn_address, port    where meshd listens
-#   friend_addresses     each friend's VPN address, followed by a space
-#   ingress_port         where relays deliver our mail
-#   public4, public6     the public addresses; empty if absent or not known yet
-#   dynamic              yes if the public addresses may change; otherwise no
-#   pools, domains       the pool zones and the local domains, separated by spaces
-#   relay, publish       yes or no
-#   queue_lifetime       in days
-#   relay_log            memory or disk
-#   outbound_limit       recipients per friend per day; 0 if this is not an exit
-#   disk_free_min_mb     a disk with less free space counts as full
-#   home_host, home_port the `home` setting; the host is empty for this machine, and the port is 0 if unset
-#   certificate          "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty if unset
-#
-# paths.sh adds the system-specific paths. After the package is removed, undo.sh runs with copies of this file
-# and paths.sh, but without the variables above.
+# script; the other scripts source it. variables.sh documents the variables that meshctl sets. After the
+# package is removed, undo.sh runs with copies of this file and paths.sh, but without those variables.
 #
 # `set -e` ignores a failure inside a condition, on the left of a pipe, or in a $(...) that is not a whole
 # assignment, and Debian 12's sh has no pipefail. Before writing or deleting anything based on a program's
 # output, assign that output to a variable in a separate command.
 
+: || . "$share/variables.sh" # for shellcheck
 # shellcheck source=/dev/null
 [ -z "${share:-}" ] || . "$share/paths.sh"
 

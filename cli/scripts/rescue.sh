@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets
+# shellcheck shell=sh
 #
 # rescue.sh SCRATCH PID FRIENDS: runs the managed VPN from a backup for `meshctl rescue`
 # (cli/rescue/helpers.h). Uses only the backup's keys and addresses, and never runs its hooks.
@@ -104,9 +104,7 @@ if [ "$namespace_pid" != 0 ]; then
 	exec 4<"/proc/$namespace_pid/ns/net" # keeps the namespace alive after the rescue server exits
 	enter="nsenter --net=/proc/$$/fd/4"
 fi
-# shellcheck source=/dev/null
 . "$share/lib.sh"
-# shellcheck source=/dev/null
 . "$share/vpn/ipv6.sh"
 # shellcheck source=/dev/null
 . "$share/rescue/$vpn.sh"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh source-path=SCRIPTDIR
+# shellcheck shell=sh
 #
 # meshctl undo [PART]: reverts the changes made by `meshctl setup PART`, or by all parts, and stops the VPN
 # that `meshctl init` created. Replays the journals in /etc/meshd/undo in reverse, preserving the operator's

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031 # lib.sh lists the variables that meshctl sets
+# shellcheck shell=sh disable=SC2030,SC2031 # destroy_previous_vpn changes $vpn only for itself
 #
 # The managed VPN (see cli/vpn.h). PEER is a friend's VPN address. Each HOST is a public name or address for
 # that friend; empty ones are ignored.
@@ -19,11 +19,8 @@ verb=$1
 shift
 former=$vpn
 case $verb in check | create | install) vpn=$1 ;; esac
-# shellcheck source=/dev/null
 . "$share/lib.sh"
-# shellcheck source=/dev/null
 . "$share/vpn/firewall.sh"
-# shellcheck source=/dev/null
 . "$share/vpn/ipv6.sh"
 
 run=/run/meshd-vpn/$net

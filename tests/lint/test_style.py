@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Formatters and linters. dev/format fixes what the formatters find."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -42,7 +43,21 @@ def test_flake8(chosen):
 
 
 def test_shellcheck(chosen):
-    lint("shellcheck", "--external-sources", "--format=gcc", files=chosen(sources.shell_files()))
+    lint("shellcheck", "--format=gcc", files=chosen(sources.shell_files()))
+
+
+def test_no_script_hides_unassigned_variables():
+    assert [file for file in sources.shell_files() if "SC2154" in sandbox.read(SOURCE / file)] == []
+
+
+def test_declared_script_variables_are_really_set():
+    _, from_meshctl, from_scripts = (
+        set(" ".join(re.findall(r"^export ([\w ]+)", section, re.M)).split())
+        for section in sandbox.read(SOURCE / "cli/scripts/variables.sh").split("\n# --- ")
+    )
+    assert from_meshctl == set(re.findall(r'define\w*\(out, "(\w+)"', sandbox.read(SOURCE / "cli/script.c")))
+    scripts = "".join(map(sandbox.read, SOURCE.glob("cli/scripts/**/*.sh")))
+    assert from_scripts <= set(re.findall(r"(\w+)=", scripts))
 
 
 def test_all_messages_are_translated():

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=bash disable=SC2154 # lib.sh comes first
+# shellcheck shell=bash
 #
 # Reads a Postfix queue: the relay's if MAIL_CONFIG is set, otherwise the operator's. postqueue requires root
 # or the postdrop group.
+: || . agent/drivers/common/lib.sh # for shellcheck
 
 # read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input. The relay's
 # driver sets $routes_file.

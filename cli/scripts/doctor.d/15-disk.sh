@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks free space for the mail queues and meshd's state. meshd itself monitors the ingress's disk.
+: || . "$share/variables.sh" # for shellcheck
 
 run_check() {
 	set -- /var/spool

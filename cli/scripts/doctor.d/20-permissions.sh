@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that only root can change the configuration and that private keys are protected (SPEC 12.2).
+: || . "$share/variables.sh" # for shellcheck
 
 # report DETAIL FILE COMMAND
 report() {

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that meshd is running and that no other program is using its port or the ingress port.
+: || . "$share/variables.sh" # for shellcheck
 needs=ss
 
 check_running() {

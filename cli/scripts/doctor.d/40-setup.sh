@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that the changes made by `meshctl setup` are still in place.
+: || . "$share/variables.sh" # for shellcheck
 is_slow=yes
 
 # needed_parts: prints the parts of `meshctl setup` that this server's roles need.

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that the `mta` setting doesn't make meshd ignore the Postfix that receives our mail. Otherwise status
 # would not notice stuck mail.
+: || . "$share/variables.sh" # for shellcheck
 
 run_check() {
 	[ -n "$domains" ] && [ -z "$home_host" ] && is_postfix_ignored || return 0

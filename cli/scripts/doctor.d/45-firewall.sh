@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that the firewall allows the ports that this server's roles need.
+: || . "$share/variables.sh" # for shellcheck
 
-# shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
 
 # check_port PROTOCOL PORT [INTERFACE]: if the port is blocked, adds it to $ports and its fix to $steps.

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # If the ingress gets no greeting when it connects from an external client's address, suggests firewall rules
 # that allow such connections. Their packets use lo in both directions.
+: || . "$share/variables.sh" # for shellcheck
 
-# shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
 
 run_check() {

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that the local mail server is not an open relay on any address. The ingress itself tests only
 # addresses where it has detected a port proxy.
+: || . "$share/variables.sh" # for shellcheck
 
 is_slow=yes
 

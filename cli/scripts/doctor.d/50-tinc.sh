@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that tinc advertises the right address, and that a manually configured tinc network does not depend
 # on a single host.
+: || . "$share/variables.sh" # for shellcheck
 
 # check_address ADDRESS: the address in our host file must be our public address or a local one.
 check_address() {

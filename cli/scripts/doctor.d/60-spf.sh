@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that each local domain's SPF record is still correct after its MX moves to the relays. The "mx"
 # mechanism (RFC 7208 5.4) then matches this server only if it is a relay or its old MX record remains.
+: || . "$share/variables.sh" # for shellcheck
 is_slow=yes
 
 # look_up_spf: runs the spf-lookup job for this server's addresses.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that each local domain's MTA-STS policy (RFC 8461) and MX records match its relays.
 #
@@ -9,6 +9,7 @@
 # proposes a policy for domains that have none.
 #
 # Without a pool, a relay's host name is taken from its certificate.
+: || . "$share/variables.sh" # for shellcheck
 
 # Also run as part of `status` if there is no pool and only MTA-STS prevents adding the first MX record.
 [ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \

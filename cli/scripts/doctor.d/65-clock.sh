@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by doctor.sh
+# shellcheck shell=sh
 #
 # Checks that the clock is synchronized.
+: || . "$share/variables.sh" # for shellcheck
 
 run_check() {
 	! in_image || return 0 # the host manages the clock

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2154 # meshctl sets the variables
+# shellcheck shell=sh
 #
 # meshctl relay-config: writes all files needed by the relay, our private Postfix instance, and reloads it if
 # anything changed. Does nothing before `meshctl setup relay`.
@@ -8,13 +8,9 @@
 # files are restored. Runs as root before the relay starts, and within a minute of any later change. If you
 # add an input file, list it in cli/relay_stamp.c.
 set -eu
-# shellcheck source=../lib.sh
 . "$share/lib.sh"
-# shellcheck source=../setup/mail-server.sh
 . "$share/setup/mail-server.sh"
-# shellcheck source=ports.sh
 . "$share/instance/ports.sh"
-# shellcheck source=memory.sh
 . "$share/instance/memory.sh"
 export LC_ALL=C
 templates=$share/instance

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced after setup/mail-server.sh, and shares its variables
+# shellcheck shell=sh
 #
 # Chooses the relay's listening ports. Postfix won't start if any of them is in use, and any local user can
 # bind a port above 1023, so the relay skips a busy port until it becomes free.
+: || . "$share/variables.sh" # for shellcheck
 
 LOOPBACK_PORT=27
 SPARE_LOOPBACK_PORT=2527 # for our test messages, if another program is using port 27

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh source-path=SCRIPTDIR disable=SC2154 # meshctl sets the variables
+# shellcheck shell=sh
 #
 # return-outbound.sh VPN_ADDRESS <DOMAINS: expires a blocked friend's queued outbound mail (SPEC 8.15), so
 # that Postfix bounces it instead of retrying. If it were merely held, `meshctl queue release` could later
@@ -8,7 +8,6 @@
 # A message belongs to the friend if its sender is in the space-separated DOMAINS or it came from VPN_ADDRESS.
 # Null-sender mail can be identified only by the client address in its queue file.
 set -eu
-# shellcheck source=../lib.sh
 . "$share/lib.sh"
 export LC_ALL=C
 friend_address=$1 friend_domains=$(cat)

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # sourced by rescue.sh, and shares its variables
+# shellcheck shell=sh
 #
 # tinc support for rescue.sh. When the home reconnects, the friend closes our link. tinc would then reconnect
 # and displace the home, so the host-down hook stops us first.
+: || . "$share/variables.sh" # for shellcheck
 
 require_programs() {
 	require_program tincd tinc

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # sourced by rescue.sh, and shares its variables
+# shellcheck shell=sh
 #
 # WireGuard support for rescue.sh. WireGuard does not report lost links: once the home completes a handshake
 # with a friend, that friend's packets just stop. After 15 s, WireGuard would start a new handshake and
 # displace the home, so we ping each friend and exit after a shorter silence.
+: || . "$share/variables.sh" # for shellcheck
 
-# shellcheck source=/dev/null
 . "$share/vpn/wireguard.sh"
 
 SILENCE_MAX_S=8

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+# shellcheck shell=sh
 #
 # Obtains a CA certificate for this relay's host name in the pool, so that friends can list the relay in an
 # MTA-STS policy. The certificate is issued for the existing MX key, which DANE pins. lego handles ACME and
 # never sees the key. meshd-certificate@NET.timer runs this script daily.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 part=certificate
 state=/var/lib/meshd-acme/$net # lego's account key and certificates

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and relay.sh
+# shellcheck shell=sh
 #
 # meshctl setup exit [LIMIT]: makes this server an exit, which sends friends' outbound mail (SPEC 8.15). Every
 # exit is a relay, so this runs relay.sh with one extra step.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
-# shellcheck source=cli/scripts/resolver.sh
 . "$share/resolver.sh"
 
 DEFAULT_LIMIT=200
@@ -84,5 +84,4 @@ set_up_exit() {
 }
 
 is_exit=yes
-# shellcheck source=cli/scripts/setup/relay.sh
 . "$share/setup/relay.sh"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+# shellcheck shell=sh
 #
 # Shows or sets the mail server that the ingress delivers to (SPEC 9.4). Arguments become the `home` setting:
 #
@@ -7,6 +7,7 @@
 #
 # The mail server itself is not changed. The ingress checks whether it accepts mail and sees the original
 # client's address, and `meshctl status` shows the result.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 export LC_ALL=C
 part=home

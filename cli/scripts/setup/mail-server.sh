@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
+# shellcheck shell=sh
 #
 # Detects the operator's mail server, if it is on this machine. That server must give up port 25 so that the
 # relay can run in front of it. server-move.sh prints the instructions and server-tests.sh tests the result.
 # None of these scripts modifies the server.
 #
 # To add a server, add a pattern to server_on, a name to one of the lists below, and a case to print_moves.
+: || . "$share/variables.sh" # for shellcheck
 
 WAIT_TRIES=150 # polling attempts, 0.2 s apart
 BEST_MX_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+# shellcheck shell=sh
 #
 # Rolls over the relay's TLS key for port 25 without breaking DANE (SPEC 8.7). The first run creates the next
 # key, which meshd publishes. The second run activates it, once DNS caches have caught up.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 part=mx-key
 next=$etc/mx-next.pem

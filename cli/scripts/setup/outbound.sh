@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
+# shellcheck shell=sh
 #
 # Sets up outbound mail (SPEC 9.11) without changing the mail server:
 #
@@ -8,14 +8,12 @@
 # The order of the steps prevents bounces. SPF comes first, since an exit is used as soon as it is configured.
 # The mail server's settings are printed last, once an exit works. On a terminal, each step waits until it can
 # proceed.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 export LC_ALL=C
 part=smarthost
-# shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
-# shellcheck source=cli/scripts/setup/mail-server.sh
 . "$share/setup/mail-server.sh"
-# shellcheck source=cli/scripts/setup/smarthost-config.sh
 . "$share/setup/smarthost-config.sh"
 
 OFFER_WAIT_S=20

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
+# shellcheck shell=sh
 #
 # Chooses the ports between the relay and the operator's mail server. They are below 1024 because any local
 # user could bind a higher port while its server is down and intercept mail.
+: || . "$share/variables.sh" # for shellcheck
 
 HOME_PORTS='26 28 29 30' # in order of preference
 

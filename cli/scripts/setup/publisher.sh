@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh source-path=SCRIPTDIR
-# shellcheck disable=SC2154 # meshctl sets the inputs that lib.sh lists
+# shellcheck shell=sh
 #
 # meshctl setup publisher: makes the local name server (NSD, Knot, BIND or PowerDNS) a secondary for the pool
 # zone, so the zone is served even if meshd stops. meshd is the hidden primary, on 127.0.0.1 port 42. Then
 # checks the delegation and prints any records missing from the parent zone.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
-# shellcheck disable=SC2034 # for journal, in lib.sh
 part=dns # the journal keeps its name from version 1.1
 
 # --- The name server's configuration ---

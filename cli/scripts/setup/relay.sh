@@ -1,22 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh and the files below
+# shellcheck shell=sh
 #
 # Sets up the relay (SPEC 8), a private Postfix instance on port 25 that is configured from instance/. If the
 # operator's mail server is using that port, the operator moves it and the relay runs in front of it.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 export LC_ALL=C
 part=relay
-# shellcheck source=cli/scripts/firewall.sh
 . "$share/firewall.sh"
-# shellcheck source=cli/scripts/setup/mail-server.sh
 . "$share/setup/mail-server.sh"
-# shellcheck source=cli/scripts/setup/server-move.sh
 . "$share/setup/server-move.sh"
-# shellcheck source=cli/scripts/setup/server-tests.sh
 . "$share/setup/server-tests.sh"
-# shellcheck source=cli/scripts/instance/ports.sh
 . "$share/instance/ports.sh"
-# shellcheck source=cli/scripts/setup/ports.sh
 . "$share/setup/ports.sh"
 
 PORT_IS_CLOSED=3 # exit status of main: the relay is running, but mail cannot get through

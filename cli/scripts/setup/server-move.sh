@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by relay.sh, and shares its variables
+# shellcheck shell=sh
 #
 # Prints instructions for moving $server to another port, and for rolling back.
 #
@@ -7,6 +7,7 @@
 # come from a trusted address. safe_mapping makes two exceptions for containers.
 #
 # A list of moves has one "OLD NEW" line per binding (see bindings_on). NEW is "-" to remove the binding.
+: || . "$share/variables.sh" # for shellcheck
 
 # --- The moves ---
 

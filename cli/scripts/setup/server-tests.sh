@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2016,SC2034,SC2154 # sourced by relay.sh; jq has variables too
+# shellcheck shell=sh disable=SC2016 # jq has variables too
 #
 # Tests the operator's mail server before and after its move, and then the relay in front of it.
 #
 # Each test is reported as passed, failed or not tested. A failure stops setup only if mail would bounce or be
 # undeliverable, or if the server is an open relay. A server that defers mail is better than a closed port.
+: || . "$share/variables.sh" # for shellcheck
 
 report='{}'                # the latest result of test_server
 baseline_file=$etc/port-25.json   # the server's behavior on port 25, saved for runs after the move

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # sourced by outbound.sh, and shares its variables
+# shellcheck shell=sh
 #
 # Prints the settings that make the operator's mail server send through the smarthost port. They are adapted
 # to its current configuration, except in the image, which cannot read it. Lines to run or copy are indented
@@ -7,6 +7,7 @@
 #
 # To add a server, add a name to SMARTHOST_SERVERS, a function, a case in print_smarthost_lines, and a line in
 # print_smarthost_removal (undo.sh).
+: || . "$share/variables.sh" # for shellcheck
 
 SMARTHOST_SERVERS='Postfix Exim OpenSMTPD mox docker-mailserver mailcow Mailu container other'
 UNSUPPORTED_SERVERS='Stalwart maddy'

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # lib.sh lists the variables that meshctl sets, and reads `part`
+# shellcheck shell=sh
 #
 # Updates the managed VPN's firewall and sandbox. For the operator's own tinc network, shortens the delay
 # between reconnection attempts.
+: || . "$share/variables.sh" # for shellcheck
 part=vpn
 set -eu
 
 if [ -n "$vpn" ]; then
-	# shellcheck source=/dev/null
 	. "$share/vpn/firewall.sh"
 	if ! firewall_is_current &&
 		plan_change "Update the VPN firewall, which lets friends reach only meshd and the \

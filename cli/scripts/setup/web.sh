@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2034,SC2154 # shares its variables with lib.sh
+# shellcheck shell=sh
 #
 # Starts the status page and enables it at boot, so that operators don't need to know the unit's name.
+: || . "$share/variables.sh" # for shellcheck
 set -eu
 export LC_ALL=C
 part=web

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh source-path=SCRIPTDIR
+# shellcheck shell=sh
 #
 # sh confine-tinc.sh NET: prepares a tinc network that `meshctl init` created to run as the user meshd-tinc.
 # Under systemd, also installs its sandbox, and restarts tincd if the sandbox changed. Any other network is
 # left alone, because its hooks may need root. Package upgrades run this script without meshctl's variables.
 set -eu
 net=$1 tinc=/etc/tinc/$1 share=${0%/*/*}
-# shellcheck source=../lib.sh
 . "$share/lib.sh"
 
 grep -qs '^# Made by meshctl init[.]' "$tinc/tinc.conf" || exit 0

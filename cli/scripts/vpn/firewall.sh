@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154 # lib.sh lists the variables that meshctl sets
+# shellcheck shell=sh
 #
 # The managed VPN's firewall, used by vpn.sh and setup/vpn.sh. Friends can reach only meshd and the mail
 # ports, and nothing behind this machine. As a separate table, it can only restrict what the operator's
 # firewall allows.
+: || . "$share/variables.sh" # for shellcheck
 
 firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 

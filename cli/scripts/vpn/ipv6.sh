@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154 # sourced by vpn.sh, and shares its variables
+# shellcheck shell=sh
 #
 # The managed VPN uses IPv6 addresses, but many operators set the disable_ipv6 sysctl. In that case we enable
 # IPv6 only on the tunnel and on lo, which a relay needs to reach its own ingress. We remove ::1 from lo so
 # that other programs don't start using it for "localhost".
+: || . "$share/variables.sh" # for shellcheck
 
 ipv6_conf=/proc/sys/net/ipv6/conf
 

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
+# shellcheck shell=sh
 #
 # The managed VPN with tinc. TunnelServer makes tinc trust only its own host files and forward no routing
 # information. Packet forwarding is off too, so only direct friends can reach each other.
+: || . "$share/variables.sh" # for shellcheck
 
 peers=$tinc/hosts
 lock=$tinc/.lock

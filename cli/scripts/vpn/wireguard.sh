@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# shellcheck shell=sh disable=SC2154,SC2034 # sourced by vpn.sh, and shares its variables
+# shellcheck shell=sh
 #
 # The managed VPN with WireGuard, run by wg-quick with the kernel module or wireguard-go. Each peer is limited
 # to one address and nothing is forwarded, so only direct friends can reach each other.
 #
 # WireGuard keeps one endpoint per peer, never re-resolves names, and learns a peer's new address only if the
 # peer contacts us. `follow` therefore cycles through a silent peer's known hosts.
+: || . "$share/variables.sh" # for shellcheck
 
 KEEPALIVE_S=15 # keeps NAT mappings open and shows that the link is alive
 SILENT_ROUNDS=2 # runs of `follow` (10 s apart) without traffic before a link counts as down

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh
+#
+# Declares every variable that a script gets from meshctl or from another script, so that shellcheck can
+# report any other that is unassigned or unused. This file never runs. Scripts include it through lib.sh or:
+#
+#	: || . "$share/variables.sh" # for shellcheck
+
+. cli/paths.sh.in
+
+# --- Set by meshctl (cli/script.c). Lists are separated by spaces. ---
+
+export MESHD_LANGUAGE   # the language for messages
+export MESHD_LOCALEDIR  # the directory of the message catalogs
+export share            # this directory
+export net              # the network's name
+export meshctl          # for printed commands: "meshctl", plus --net if there are several networks
+export etc              # /etc/meshd/NET
+export var              # /var/lib/meshd/NET
+export tinc             # /etc/tinc/NET, whether or not it exists
+export wireguard        # /etc/wireguard, whether or not it exists
+
+export name             # this member's name
+export key              # its KEY; empty if the key file is unreadable
+export host             # its host label in the pool zone; empty if the key file is unreadable
+export labels           # each friend's KEY16, and ours
+export pools            # the pool zones
+export domains          # the local domains
+
+export vpn              # tinc or wireguard if `meshctl init` created the VPN; otherwise empty
+export vpn_address      # this member's VPN address
+export friend_addresses # each friend's VPN address, followed by a space
+export port             # where meshd listens
+export ingress_port     # where relays deliver our mail
+export public4          # the public IPv4 address; empty if absent or not known yet
+export public6          # the same for IPv6
+export dynamic          # yes if the public addresses may change; otherwise no
+
+export mta              # the operator's mail server: postfix, exim or other
+export home_host        # the host in the `home` setting; empty for this machine
+export home_port        # its port; 0 if unset
+export certificate      # "KEY_FILE CHAIN_FILE", one file with both, or "none"; empty if unset
+export relay            # yes or no
+export publish          # yes or no
+export queue_lifetime   # in days
+export relay_log        # memory or disk
+export outbound_limit   # recipients per friend per day; 0 if this is not an exit
+export disk_free_min_mb # a disk with less free space counts as full
+
+# --- Shared between scripts, and described in the file named ---
+
+export tab newline part check missing journal_dir acme_options rollback_file          # lib.sh
+export vpn_interface vpn_directory vpn_unit tinc_drop_in                              # lib.sh
+export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_TABLE # lib.sh
+export depth status vpn_device is_slow needs                                          # doctor.sh
+export firewall_fix front_end                                                         # firewall.sh
+export scratch friends tunnel enter has_link LINK_LOST                                # rescue.sh
+export server server_port BEST_MX_TRANSPORT HOST_SERVERS WAIT_TRIES                   # setup/mail-server.sh
+export password_file                                                                  # setup/outbound.sh
+export HOME_PORT                                                                      # setup/ports.sh
+export run peers lock start_command                                                   # vpn.sh
+export firewall_table                                                                 # vpn/firewall.sh
