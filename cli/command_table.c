@@ -170,7 +170,7 @@ const struct command command_table[] = {
 			"  home         choose the mail server that receives your relayed mail\n"
 			"  relay        accept and queue mail for friends\n"
 			"  exit         also send friends' outbound mail, up to LIMIT recipients\n"
-			"               per friend per day (default: 200)\n"
+			"               per friend per day (default: 200; dedicated VPS: 2000)\n"
 			"  outbound     send your mail through the exits NAME... (default: all)\n"
 			"  publisher    serve the pool zone from this machine's name server\n"
 			"  vpn          refresh the VPN's firewall, or make your own tinc reconnect\n"

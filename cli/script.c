@@ -146,6 +146,7 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 	define(out, "relay_log", config->is_relay_log_on_disk ? "disk" : "memory");
 	define(out, "publish", settings->publish ? "yes" : "no");
 	define_number(out, "outbound_limit", settings->outbound_limit);
+	define(out, "is_dedicated", settings_is_dedicated(settings) ? "yes" : "no");
 	define_domains(out, "pools", settings->pools, settings->pool_count);
 	define_domains(out, "domains", settings->domains, settings->domain_count);
 	define_number(out, "disk_free_min_mb", DISK_FREE_MIN_MB);

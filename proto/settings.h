@@ -213,6 +213,19 @@ static inline bool settings_is_exit(const struct settings *settings)
 	return settings->outbound_limit > 0 && !settings->observe;
 }
 
+/* Returns true if a server with this many domains and friends works for one member only, as their VPS does.
+ */
+static inline bool is_dedicated_server(size_t domain_count, size_t friend_count)
+{
+	return domain_count == 0 && friend_count <= 1;
+}
+
+/* Returns true if this server is dedicated, so that as an exit it risks nobody else's reputation. */
+static inline bool settings_is_dedicated(const struct settings *settings)
+{
+	return is_dedicated_server(settings->domain_count, settings->friend_count);
+}
+
 /* Returns true if `port` is reserved for the relay. A mail server may use RELAY_LOOPBACK_PORT. */
 static inline bool settings_is_relay_port(uint16_t port)
 {

@@ -276,6 +276,20 @@ static enum exit_status check_identity(
 	return EXIT_OK;
 }
 
+/* Explains what an exit lends to the new friend `name`, unless nobody else sends mail from it. */
+static void print_exit_risks(const struct settings *settings, const char *name)
+{
+	if (!settings_is_exit(settings) ||
+	        is_dedicated_server(settings->domain_count, settings->friend_count + 1))
+		return;
+	print(_("This server is an exit, so %s can send mail from its address,\n"
+	        "to %u recipients a day. You are lending them that address's reputation:\n"
+	        "their spam, forwards or bounces could get everyone's mail from here rejected.\n"
+	        "To change the limit, which applies to each friend, run:\n"
+	        "  meshctl setup exit NUMBER\n"),
+	        name, settings->outbound_limit);
+}
+
 static enum exit_status add_friend(struct edit *edit, const struct keyline *line,
         const uint8_t own_key[KEY_SIZE], enum reply consent, bool may_ask)
 {
@@ -287,10 +301,8 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 		return EXIT_FAILED;
 	memcpy(friend.key, line->key, KEY_SIZE);
 	snprintf(friend.name, sizeof friend.name, "%s", known != NULL ? known->name : line->name);
-	if (known == NULL && settings_is_exit(&edit->config.settings))
-		print(_("This server is an exit. As your friend, %s can send mail from its address,\n"
-		        "up to your daily limit of %u. Spam would damage that address's reputation.\n"),
-		        line->name, (unsigned)edit->config.settings.outbound_limit);
+	if (known == NULL)
+		print_exit_risks(&edit->config.settings, line->name);
 	if (consent == REPLY_NONE && known == NULL && may_ask)
 		consent = ask_consent(line->name);
 	friend.is_allowed = consent == REPLY_NONE ? known != NULL && known->is_allowed : consent == REPLY_YES;

@@ -45,6 +45,7 @@ export publish          # yes or no
 export queue_lifetime   # in days
 export relay_log        # memory or disk
 export outbound_limit   # recipients per friend per day; 0 if this is not an exit
+export is_dedicated     # yes if this server has no domains and at most one friend; otherwise no
 export disk_free_min_mb # a disk with less free space counts as full
 
 # --- Shared between scripts, and described in the file named ---

@@ -52,6 +52,16 @@ def test_consent_changes_only_on_request(server, key_line_of):
     server.refuses("friend", "allow", "rosa")
 
 
+@pytest.mark.parametrize("domains", ["", "luz.example\n"])
+def test_an_exit_explains_what_it_lends_once_it_is_shared(server, key_line_of, domains):
+    server.append("meshd.conf", "outbound_limit 2000\n")
+    server.append("domains", domains)
+    assert ("reputation" in server.ok("friend", "add", key_line_of("ana"))) == bool(domains)
+    output = server.ok("friend", "add", key_line_of("rosa", "10.66.0.12"))
+    assert "2000 recipients a day" in output and "reputation" in output
+    assert "outbound_limit 2000" in server.read("meshd.conf")
+
+
 def test_key_line_may_be_wrapped_and_quoted(server, key_line_of):
     line = key_line_of("ana")
     server.ok("friend", "add", stdin=f"> {line[:50]}\n> {line[50:]}\n")

@@ -126,7 +126,7 @@ def test_setup_exit_configures_fresh_server_and_explains_risks(community):
     ana = community["ana"]
     assert "from 1 to 100000" in ana.sh("meshctl setup exit many --yes", check=False)
     plan = " ".join(ana.sh("meshctl setup exit --dry-run", check=False).split())
-    assert all(words in plan for words in ("Start the relay", "200 recipients", "forward", "bounces"))
+    assert all(words in plan for words in ("Start the relay", "2000 recipients", "forward", "bounces"))
     assert "Done." in ana.sh("meshctl setup exit 50 --yes")
     assert ana.sh("meshctl setup exit --dry-run").strip() == "No changes are needed."
     wait_for_probe(community)

@@ -157,7 +157,7 @@ def test_the_screens_show_outbound_mail(community, luz):
     screen = luz.sh("meshctl why")
     assert "Last 7 days: 1 message, 0 bounced" in screen and "HELO name are correct" in screen
     assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
-    community.wait_for_details("luz", "You have used 1 of 200 recipients")  # probes do not count
+    community.wait_for_details("luz", "You have used 1 of 2000 recipients")  # probes do not count
     assert luz.sh("meshctl setup outbound --dry-run") == "No changes are needed.\n"
 
 
@@ -429,13 +429,6 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     container.sh("systemctl restart postfix")
     send_by_postfix(community, container, f"by {suite}")
     wait_for_message(community, f"by {suite}")
-
-
-def test_adding_a_friend_at_an_exit_explains_that_it_can_send(community):
-    key_line = join(community, "sol", 23).sh("meshctl key")
-    assert "sol can send mail from its address" in community["vps"].run(
-        "meshctl", "friend", "add", input=key_line
-    )
 
 
 def test_dropping_an_exit_mentions_spf(community, luz):

@@ -8,6 +8,7 @@ set -eu
 . "$share/resolver.sh"
 
 DEFAULT_LIMIT=200
+[ "$is_dedicated" = no ] || DEFAULT_LIMIT=2000
 LIMIT_MAX=100000 # as in store/config/config_settings.c
 
 [ "$check" = no ] || shift
