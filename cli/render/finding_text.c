@@ -221,7 +221,6 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_external_vpn));
 	json_object_set_new(values, "if external_vpn", json_boolean(has_external_vpn));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
-	json_object_set_new(values, "if no_relay", json_boolean(!field_flag(view, "offers_relay")));
 	json_object_set_new(values, "if auto_address",
 	        json_boolean(has_managed_vpn && !field_flag(view, "is_publishing")));
 }

@@ -35,7 +35,6 @@
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address
  *   no_detail      the finding has no detail
- *   no_relay       this server does not offer to relay
  *   auto_address   `public_address auto` would work: the VPN is managed and this server is not a publisher
  *
  * Text from other parties is never a placeholder; it is printed as a quotation after `quote`. Every string

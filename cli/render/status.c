@@ -14,6 +14,7 @@
 #include "cli/render/render.h"
 #include "cli/render/summary.h"
 #include "cli/render/text.h"
+#include "proto/health/finding.h"
 
 /* --- The quarantine notice --- */
 
@@ -60,6 +61,24 @@ void render_quarantine_notice(FILE *out, const json_t *view)
 }
 
 /* --- doctor --- */
+
+static bool is_hint(const json_t *finding)
+{
+	return finding_type(finding_code_named(field_text(finding, "code")))->severity == SEVERITY_HINT;
+}
+
+/* Prints the standing advice, which `status` leaves out. */
+static void print_hints(FILE *out, const json_t *view)
+{
+	const json_t *warnings = json_object_get(view, "warnings");
+
+	for (size_t i = 0; i < json_array_size(warnings); i++) {
+		if (is_hint(json_array_get(warnings, i))) {
+			fputc('\n', out);
+			finding_print_item(out, view, json_array_get(warnings, i));
+		}
+	}
+}
 
 /* Returns a new array with each domain's diagnosis, followed by the warnings. */
 static json_t *meshd_findings_new(const json_t *view)
@@ -113,6 +132,7 @@ void render_doctor(FILE *out, const json_t *view)
 			fputc('\n', out);
 		finding_print_item(out, view, json_array_get(findings, i));
 	}
+	print_hints(out, view);
 	json_decref(findings);
 }
 
@@ -206,7 +226,8 @@ static json_t *other_findings_new(const json_t *view)
 			json_array_append(list, fact);
 	}
 	for (size_t i = 0; i < json_array_size(warnings); i++) {
-		if (!json_equal(json_array_get(warnings, i), field_object(view, "cause")))
+		if (!is_hint(json_array_get(warnings, i)) &&
+		        !json_equal(json_array_get(warnings, i), field_object(view, "cause")))
 			json_array_append(list, json_array_get(warnings, i));
 	}
 	json_decref(findings);
@@ -356,6 +377,7 @@ static void print_signed_pools(FILE *out, const json_t *view)
 void render_status_details(FILE *out, const json_t *view)
 {
 	print_status(out, view, true);
+	print_hints(out, view);
 	print_queue_lifetimes(out, view);
 	print_mx_details(out, view);
 	print_outbound(out, view);

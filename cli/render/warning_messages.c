@@ -17,23 +17,6 @@ const struct message_template warning_templates[] = {
 
         /* This server */
         {
-                .code = "no_role",
-                .headline = N_("this server is not in use yet"),
-                .text = N_(
-                        "This server has no role yet. It can receive your mail, relay for friends, or both."),
-                .remedy = N_("If this server hosts mailboxes, add their domain:\n"
-                             "  meshctl domain add DOMAIN\n"
-                             "{if no_relay}If it is reachable from the Internet on port 25, you can make it "
-                             "a relay:\n"
-                             "{if no_relay}  meshctl setup relay"),
-        },
-        {
-                .code = "no_role",
-                .detail = "no_domains",
-                .text = N_("None of your friends is using this relay yet. The status screen on their servers "
-                           "shows the next step. A machine that only relays does not need a domain."),
-        },
-        {
                 .code = "config_invalid",
                 .headline = N_("your configuration has an error"),
                 .text = N_("A configuration file is invalid, so meshd is still using the last working "
@@ -525,15 +508,24 @@ const struct message_template warning_templates[] = {
 
         /* The pool's name servers */
         {
-                .code = "own_ns_not_set_up",
+                .code = "own_ns_faulty",
                 .headline = N_("your name server is not fully set up"),
                 .text = N_("{pool} has no NS record for your name server yet."),
-                .remedy = "  meshctl setup publisher",
+                .remedy = N_("Set up your name server again:\n"
+                             "  meshctl setup publisher\n"
+                             "If that doesn't help, open port 53 (UDP and TCP) in your firewall and router."),
         },
         {
-                .code = "own_ns_not_set_up",
+                .code = "own_ns_faulty",
                 .detail = "no_transfer",
                 .text = N_("Your name server is not transferring the zone {pool} from meshd."),
+        },
+        {
+                .code = "own_ns_faulty",
+                .detail = "down",
+                .headline = N_("your name server is down"),
+                .text = N_("Your name server is not responding."),
+                .quote = N_("The error was:"),
         },
         {
                 .code = "own_ns_frozen",
@@ -568,38 +560,6 @@ const struct message_template warning_templates[] = {
                 .unknown_member = N_("another relay"),
         },
         {
-                .code = "no_second_publisher",
-                .headline = N_("your pool needs a second name server"),
-                .text = N_("{pool} has only one name server, and no other relay can run a second one. If it "
-                           "goes down, mail is deferred and bounces after a few days."),
-        },
-        {
-                .code = "own_ns_down",
-                .headline = N_("your name server is down"),
-                .text = N_("Your name server is not responding."),
-                .quote = N_("The error was:"),
-                .remedy = N_("Set up your name server again:\n"
-                             "  meshctl setup publisher\n"
-                             "If that doesn't help, open port 53 (UDP and TCP) in your firewall and router."),
-        },
-        {
-                .code = "ns_stale",
-                .headline = N_("a name server for your pool is out of date"),
-                .text = N_(
-                        "The name server {host} has a stale copy of {pool}. This was first noticed {since}."),
-                .remedy = N_(
-                        "Ask the operator of {host} to restore zone transfers from {member}'s name server."),
-                .unknown_member = N_("its publisher"),
-        },
-        {
-                .code = "dnssec_ready",
-                .headline = N_("you can turn on DNSSEC for your pool"),
-                .text = N_("{pool} is ready for DNSSEC. Once {parent} has the DS records, senders can verify "
-                           "the relays with DANE."),
-                .remedy = N_("For instructions, run:\n"
-                             "  meshctl dnssec"),
-        },
-        {
                 .code = "ds_not_validated",
                 .headline = N_("DNSSEC validation is failing on this server"),
                 .text = N_("This server cannot validate the DS records for {pool}."),
@@ -617,11 +577,15 @@ const struct message_template warning_templates[] = {
                 .text = N_("Validating resolvers reject answers from the name server {host}: {detail}. Some "
                            "of them don't try another server."),
                 .remedy = N_("On {member}, run:\n"
-                             "  {remote}meshctl doctor"),
+                             "  {remote}meshctl doctor\n"
+                             "If {host} is a secondary on another machine, ask its operator to check it and "
+                             "its zone transfers."),
                 .removal_remedy = N_("Ask the owner of {parent} to delete this DNS record:\n"
                                      "  {pool}. NS {host}."),
                 .self_remedy = N_("{if keep}To find the cause, run:\n"
                                   "{if keep}  meshctl doctor\n"
+                                  "{if keep}If {host} is a secondary on another machine, ask its operator to "
+                                  "check it and its zone transfers.\n"
                                   "{if removable}Ask the owner of {parent} to delete this DNS record:\n"
                                   "{if removable}  {pool}. NS {host}."),
                 .unknown_member = N_("that name server"),
@@ -643,6 +607,13 @@ const struct message_template warning_templates[] = {
                 .headline = N_("a name server for your pool is out of date"),
                 .text = N_("The name server {host} is up, but {member}'s meshd is not responding. Its copy "
                            "of {pool} is going stale, so mail may be deferred or bounce."),
+        },
+        {
+                .code = "ns_faulty",
+                .detail = "stale",
+                .headline = N_("a name server for your pool is out of date"),
+                .text = N_(
+                        "The name server {host} has a stale copy of {pool}. This was first noticed {since}."),
         },
         {
                 .code = "ns_faulty",
@@ -875,7 +846,7 @@ const struct message_template warning_templates[] = {
                              "  meshctl queue release {handle}"),
         },
 
-        /* Friend requests and unknown peers */
+        /* Friend requests */
         {
                 .code = "friend_request",
                 .headline = N_("a member wants to be your friend"),
@@ -885,13 +856,6 @@ const struct message_template warning_templates[] = {
                              "  meshctl friend add {handle}{as}\n"
                              "If not, run:\n"
                              "  meshctl block {handle}"),
-        },
-        {
-                .code = "unknown_peer",
-                .headline = N_("a connection from an unknown key was refused"),
-                .text = N_("An unknown peer is trying to connect from {address}."),
-                .remedy = N_("If it belongs to a friend, ask for their key line and paste it into:\n"
-                             "  meshctl friend add"),
         },
 
         {.code = NULL},

@@ -150,20 +150,18 @@ static bool is_loss(enum finding_code code)
 }
 
 /*
- * Returns true if a warning should trigger an alert. Draining and observe mode are deliberate, and an alert
+ * Returns true if a warning should trigger an alert. Observe mode is deliberate, and an alert
  * about failing alerts would not arrive. An unreached relay is only advisory, but if no other member probes
  * it, this is the only sign that its port 25 is closed.
  */
 static bool should_alert(const struct finding *warning)
 {
-	bool is_chosen = warning->code == FINDING_DRAINING || warning->code == FINDING_OBSERVE_MODE;
-
 	if (warning->code == FINDING_DOMAIN_UNCLAIMED)
 		return warning->has_member; /* alert only if a relay has mail queued for it */
 	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
 		return true;
-	return finding_type(warning->code)->severity >= SEVERITY_ACTION && !is_chosen &&
-	       warning->code != FINDING_ALERT_NOT_SENT;
+	return finding_type(warning->code)->severity >= SEVERITY_ACTION &&
+	       warning->code != FINDING_OBSERVE_MODE && warning->code != FINDING_ALERT_NOT_SENT;
 }
 
 static void note_finding(struct alerts *alerts, struct context *ctx, const struct finding *finding)
@@ -310,11 +308,15 @@ static bool affects_other_member(const struct alerts *alerts, const struct alert
 	return false;
 }
 
-/* Returns true if the warning can end without a fix, for example because the mail expires. */
+/* Returns true if the alert can end without a fix: the mail expires, or an upgrade retires the warning. */
 static bool can_end_unfixed(const struct alert *alert)
 {
 	enum finding_code code = finding_code_named(name_of(alert).text);
 
+	if (code == FINDING_NONE)
+		return strchr(alert->subject, '.') == NULL; /* not a domain */
+	if (finding_type(code)->severity == SEVERITY_HINT)
+		return true;
 	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
 	       code == FINDING_DOMAIN_UNCLAIMED || code == FINDING_BLOCKED_MAIL_ON_HOLD ||
 	       code == FINDING_FRIEND_LEFT;

@@ -126,7 +126,7 @@ static void check_ds_set(struct warning_scan *scan, const struct guard_view *vie
 /*
  * Warns a publisher that cannot validate the DS set, and so can neither add new keys to its DNSKEY set nor
  * remove stolen ones. Also warns if signing is suspended because the parent zone has been unreachable since
- * startup, and reports when DNSSEC is ready to be enabled.
+ * startup.
  */
 static void check_publisher(struct warning_scan *scan, const struct guard_view *view)
 {
@@ -139,8 +139,6 @@ static void check_publisher(struct warning_scan *scan, const struct guard_view *
 	         view->ctx->now.mono_ms >= view->ctx->started_ms + VALIDATION_GRACE_MS)
 		add(scan, view, FINDING_DS_NOT_VALIDATED, NULL)->reason =
 		        pool->checked_ms != 0 ? pool->reason : view->delegation->reason;
-	else if (!pool_has_ds(pool) && ds_guard_advice(view).step == STEP_ENABLE_DNSSEC)
-		add(scan, view, FINDING_DNSSEC_READY, NULL);
 }
 
 static void check_pool(struct warning_scan *scan, const struct guard_view *view)

@@ -36,6 +36,7 @@ enum { STAGES = STAGE_NONE };
 /* Ascending. A diagnosis of SEVERITY_ACTION or above marks its stage broken; a lower one, untested. */
 enum severity {
 	SEVERITY_INFO,    /* has no remedy: the operator can only wait */
+	SEVERITY_HINT,    /* standing advice: as a warning, only `why` and `doctor` print it */
 	SEVERITY_ADVICE,  /* has a remedy, but nothing is known to be broken */
 	SEVERITY_ACTION,  /* has a remedy, which the operator should apply */
 	SEVERITY_FAILING, /* like SEVERITY_ACTION, and also makes the overall state HEALTH_FAILING */

@@ -596,6 +596,7 @@ static unsigned mx_blocker_rank(const struct finding *finding)
 	enum finding_code code = finding->code;
 
 	if (code == FINDING_NONE || advises_adding_mx(code) ||
+	        finding_type(code)->severity == SEVERITY_HINT ||
 	        finding_type(code)->severity == SEVERITY_ADVICE)
 		return 0;
 	if (relay_health_is_awaiting_mx(finding))

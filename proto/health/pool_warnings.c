@@ -39,15 +39,20 @@ static void check_own_name_server(struct warning_scan *scan)
 	const char *pending_zone = scan->inputs->host->pending_zone;
 	bool is_delegated = false;
 
-	for (unsigned i = 0; i < delegation->count; i++)
-		is_delegated |= is_own_name_server(scan, &delegation->list[i]);
+	for (unsigned i = 0; i < delegation->count; i++) {
+		if (!is_own_name_server(scan, &delegation->list[i]))
+			continue;
+		if (!delegation->list[i].is_authoritative)
+			return; /* check_name_server() reports that it is down */
+		is_delegated = true;
+	}
 	if (pending_zone[0] != '\0') {
-		struct finding *finding = warning_add(scan, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL);
+		struct finding *finding = warning_add(scan, FINDING_OWN_NS_FAULTY, NULL, NULL);
 
 		finding->detail = "no_transfer";
 		finding_set_name(finding->pool, pending_zone);
 	} else if (delegation->seen_ms != 0 && !is_delegated) {
-		finding_set_name(warning_add(scan, FINDING_OWN_NS_NOT_SET_UP, NULL, NULL)->pool,
+		finding_set_name(warning_add(scan, FINDING_OWN_NS_FAULTY, NULL, NULL)->pool,
 		        scan->settings->pools[0].text);
 	}
 }
@@ -108,17 +113,11 @@ static const uint8_t *candidate_publisher(const struct warning_scan *scan, const
 	return NULL;
 }
 
-/* Warns that `only` is the pool's only name server. If no member could run another, that is just a note. */
 static void add_single_name_server(struct warning_scan *scan, const struct name_server *only)
 {
-	const struct members *members = scan->inputs->members;
-	enum finding_code code = FINDING_NO_SECOND_PUBLISHER;
+	const uint8_t *candidate = candidate_publisher(scan, only);
 
-	for (unsigned i = 0; i < members->count; i++) {
-		if (members->list[i]->is_member && could_be_second_publisher(members->list[i], only))
-			code = FINDING_SINGLE_NAME_SERVER;
-	}
-	finding_set_name(warning_add(scan, code, candidate_publisher(scan, only), NULL)->pool, only->pool);
+	finding_set_name(warning_add(scan, FINDING_SINGLE_NAME_SERVER, candidate, NULL)->pool, only->pool);
 }
 
 static struct finding *add_name_server(
@@ -152,12 +151,16 @@ static void check_name_server(struct warning_scan *scan, const struct name_serve
 	const struct member *publisher = members_find(scan->inputs->members, server->key);
 
 	if (server->is_authoritative) {
-		if (scan_is_older_than(scan, server->stale_ms, ZONE_STALE_GRACE_MS))
-			add_name_server(scan, FINDING_NS_STALE, server)->since_ms = server->stale_ms;
-		else if (publisher != NULL && is_silent(scan, publisher))
+		if (scan_is_older_than(scan, server->stale_ms, ZONE_STALE_GRACE_MS)) {
+			struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);
+
+			finding->detail = "stale";
+			finding->since_ms = server->stale_ms;
+		} else if (publisher != NULL && is_silent(scan, publisher)) {
 			add_name_server(scan, FINDING_NS_FAULTY, server)->detail = "publisher_silent";
+		}
 	} else if (is_own_name_server(scan, server)) {
-		add_name_server(scan, FINDING_OWN_NS_DOWN, server);
+		add_name_server(scan, FINDING_OWN_NS_FAULTY, server)->detail = "down";
 	} else {
 		bool is_abandoned = publisher != NULL && scan_member_has_left(scan, publisher);
 		struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);

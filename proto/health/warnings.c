@@ -18,9 +18,8 @@
 #include "proto/util/assert.h"
 
 enum {
-	RESOLVER_GRACE_MS = 30000,    /* warn only after several lookups have failed, at 5 s each */
-	OWN_ADDRESS_GRACE_MS = 45000, /* time for friends' VPN monitors to report our public address */
-	UNKNOWN_PEER_SHOWN_MS = 3600000,
+	RESOLVER_GRACE_MS = 30000,     /* warn only after several lookups have failed, at 5 s each */
+	OWN_ADDRESS_GRACE_MS = 45000,  /* time for friends' VPN monitors to report our public address */
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because silent requesters are skipped */
 };
 
@@ -54,9 +53,6 @@ static void check_without_domains(struct warning_scan *scan)
 		add_plain(scan, FINDING_LEAVING);
 	else if (settings->friend_count == 0)
 		add_plain(scan, FINDING_NO_FRIENDS);
-	if (!relays_for_friends(scan->ctx, inputs) && !settings->publish && !settings->drain)
-		warning_add(scan, FINDING_NO_ROLE, NULL, NULL)->detail =
-		        settings->relay ? "no_domains" : NULL;
 	if (inputs->host->lacks_vpn_address)
 		add_plain(scan, FINDING_VPN_DOWN);
 	if (settings->relay && settings->ingress.pin_count == 0)
@@ -468,23 +464,6 @@ static void check_friend_requests(struct warning_scan *scan)
 	}
 }
 
-static void check_unknown_peers(struct warning_scan *scan)
-{
-	const struct peers *peers = scan->inputs->peers;
-
-	for (unsigned i = 0; i < peers->unknown_peer_count; i++) {
-		const struct unknown_peer *peer = &peers->unknown_peers[i];
-		const struct member *member = members_find(scan->inputs->members, peer->key);
-		bool is_known = (member != NULL && member->is_member) ||
-		                former_friends_has(scan->inputs->former_friends, peer->key) ||
-		                settings_former(scan->settings, peer->key) != NULL ||
-		                settings_blocked(scan->settings, peer->key) != NULL;
-
-		if (!is_known && scan->ctx->now.mono_ms <= peer->seen_ms + UNKNOWN_PEER_SHOWN_MS)
-			warning_add(scan, FINDING_UNKNOWN_PEER, NULL, NULL)->address = peer->endpoint.address;
-	}
-}
-
 /* Advisory only, with no alert, because anyone can point a domain's MX here. */
 static void check_unclaimed_domains(struct warning_scan *scan)
 {
@@ -600,7 +579,6 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_quotas(&scan);
 	check_blocked_mail(&scan);
 	check_friend_requests(&scan);
-	check_unknown_peers(&scan);
 	check_unclaimed_domains(&scan);
 	drop_explained(&scan);
 	replace(warnings, ctx, &scan);

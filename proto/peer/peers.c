@@ -371,15 +371,6 @@ static void record_refusal(
 	memcpy(entry->key, peer->key, KEY_SIZE);
 }
 
-/* Forgets that `key` was refused, or it would show up as an unknown peer after the friendship ends. */
-static void forget_refusals(struct peers *peers, const uint8_t key[KEY_SIZE])
-{
-	for (unsigned i = peers->unknown_peer_count; i-- > 0;) {
-		if (by_key(peers->unknown_peers[i].key, key) == 0)
-			peers->unknown_peers[i] = peers->unknown_peers[--peers->unknown_peer_count];
-	}
-}
-
 /*
  * Returns true if `newer` replaces `older`, a session with the same peer (SPEC 5.7). Both sides come to the
  * same result.
@@ -416,7 +407,6 @@ static bool establish(struct peers *peers, struct context *ctx, struct peer *pee
 		refuse(peers, ctx, peer, REFUSAL_DUPLICATE);
 		return false;
 	}
-	forget_refusals(peers, peer->key);
 	peer->is_up = true;
 	peers->generation++;
 	if (older != NULL)

@@ -89,7 +89,11 @@ def render(server, daemon):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_findings(render, language):
-    screens = [(each["code"], render("status", status_with(each), language)) for each in load("findings")]
+    def screen(finding):
+        is_hint = SEVERITIES[finding["code"]] == "HINT" and "stage" not in finding
+        return render("why" if is_hint else "status", status_with(finding), language)
+
+    screens = [(each["code"], screen(each)) for each in load("findings")]
     assert_golden(SCREENS / f"findings.{language}.txt", screens)
 
 
@@ -326,6 +330,15 @@ def test_doctor_replaces_finding_with_fact_that_explains_it(server, render):
     set_facts(server, {"code": "firewall_blocks", "ports": "25/tcp", "steps": "ufw allow 25/tcp"})
     findings = json.loads(render("--json doctor", {**load("status"), "warnings": warnings}))
     assert [each["code"] for each in findings] == ["firewall_blocks", "draining"]
+
+
+def test_standing_advice_is_left_to_why_and_doctor(server, render):
+    status = status_with({"code": "single_name_server", "needs_action": False})
+    set_facts(server)
+    shown = [
+        command for command in ("status", "why", "doctor") if "one name server" in render(command, status)
+    ]
+    assert shown == ["why", "doctor"]
 
 
 def test_meshd_cannot_make_up_a_fact(server, render):

@@ -35,9 +35,7 @@ DOCTOR_PAUSE_SECONDS = 8
 # Normal for a small test community, even a healthy one.
 TOLERATED = {
     "single_name_server",
-    "no_second_publisher",
     "single_path_to_publishers",
-    "no_role/no_domains",
     "pending/port25",
 }
 
@@ -234,8 +232,6 @@ class Operator:
 
     def _addressees(self, name, line):
         """Returns the members who should run the commands that follow this line."""
-        if "ask for their key line" in line:
-            return []  # only the test knows who the unknown peer is
         if "you and all your friends" in line:
             return list(self._community.members)
         for phrase, names in _ADDRESSEES.items():

@@ -157,10 +157,8 @@ def test_no_ds_is_printed_while_a_name_server_is_down(c):
     assert "it is not responding" in output and not dnssec.printed_ds(output)
 
 
-@pytest.mark.remedy("dnssec_ready")
 def test_the_printed_ds_records_turn_dnssec_on(c):
     dnssec.wait_for_step(c, "ana", "turn-on")
-    c.wait_for_finding("ana", "dnssec_ready")
     dnssec.turn_on(c, *PUBLISHERS)
     dnssec.wait_for_step(c, "luz", "none")
     assert re.search(r"valid for (29|30) more days", c["luz"].sh("meshctl why", check=False))

@@ -140,6 +140,6 @@ def test_with_json_it_prints_the_port(site):
 
 @pytest.mark.parametrize("needs_action, headline", [(False, "'good'>OK"), (True, "'unsure'>WARNING")])
 def test_headline_color_matches_its_severity(site, needs_action, headline):
-    warning = {"code": "ns_stale", "needs_action": needs_action}
+    warning = {"code": "ns_faulty", "needs_action": needs_action}
     site.answers["status"] = {"state": "mail_arrives", "warnings": [warning]}
     assert f"<h1 class={headline}" in site.request("/").text

@@ -328,7 +328,7 @@ static bool run_command(const struct worker *worker, const struct alert_request 
 }
 
 /*
- * Returns "[ALERT a.example, no_role] HEADLINE", for the caller to free. The part in brackets is never
+ * Returns "[ALERT a.example, vpn_down] HEADLINE", for the caller to free. The part in brackets is never
  * translated, so that mail filters can match it.
  */
 static char *format_subject(const struct alert_request *alert, struct bytes headline)

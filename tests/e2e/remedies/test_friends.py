@@ -6,22 +6,17 @@ import re
 import pytest
 
 from tests.e2e.scenario import LUZ
-from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
 
 
-@pytest.mark.remedy("unknown_peer")
-def test_one_sided_key_exchange(community, operator):
-    community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
+def test_one_sided_key_exchange_is_logged(community):
+    eva = community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
     community.run("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
-    line = community.key_line("eva") + "\n"
-    operator.add_manual_step(
-        "unknown_peer", lambda finding: community["ana"].run("sh", "-c", finding.command, input=line)
-    )
-    operator.repair("ana")
+    assert eva.vpn in community.wait_for_output("ana", "meshctl log", "not-a-friend")
+    community.run("ana", f"meshctl friend add '{community.key_line('eva')}'")
 
 
 @pytest.mark.remedy("friend_request")
@@ -34,12 +29,12 @@ def test_friend_request_from_friend_of_friend(community, operator):
     wait_until("eva has a session with rosa", lambda: community.member("eva", "rosa")["connected"])
 
 
-@pytest.mark.remedy("no_role/no_domains", "mx_elsewhere")
+@pytest.mark.remedy("no_friends", "mx_elsewhere")
 def test_relay_only_member_adds_first_domain(community, operator):
     """Her Postfix has no external port yet. `domain add` explains how to add one."""
 
-    def add_domain(finding):
-        add = fix_commands(finding.remedy)[0].replace("DOMAIN", "paz.example")
+    def add_domain():
+        add = "meshctl domain add paz.example"
         refusal = " ".join(paz.sh(f"! {add}").split())
         port, command = re.search(r"such as (\d+), then run: (.*?) usage:", refusal).groups()
         paz.sh(f"postconf -F smtp/inet/service={port}; postconf -e inet_interfaces=all")
@@ -48,7 +43,7 @@ def test_relay_only_member_adds_first_domain(community, operator):
     paz = community.join("paz", 13, "--public-address 203.0.113.13")
     community.setup_relay("paz")
     community.host_domains("paz", "paz.example")
-    operator.add_manual_step("no_role/no_domains", add_domain)
+    add_domain()
     operator.repair("paz")
 
 

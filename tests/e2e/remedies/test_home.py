@@ -23,10 +23,11 @@ def operator(community, operator):
     return operator
 
 
-@pytest.mark.remedy("no_friends", "no_role", "key_not_accepted", "relay_not_allowed", "mx_elsewhere")
+@pytest.mark.remedy("no_friends", "key_not_accepted", "relay_not_allowed", "mx_elsewhere")
 def test_status_guides_from_init_to_working_mail(community, operator):
     community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA)
+    community.run("eva", f"meshctl domain add {EVA}")
     operator.repair("eva")
 
 

@@ -151,7 +151,7 @@ def test_the_server_is_on_another_machine(community, operator):
     assert_client_is_visible(community)
 
     # The remote server also receives the postmaster's copy of an undeliverable alert.
-    request = '{"subjects": ["no_role"], "kind": "firing", "wants_local_copy": true}'
+    request = '{"subjects": ["vpn_down"], "kind": "firing", "wants_local_copy": true}'
     assert "postmaster-only" in community["luz"].sh(
         f"echo '{request}' | meshd --net {NET} --job alert 2>&1", check=False
     )

@@ -32,7 +32,7 @@ def test_the_name_server_stopped_before_meshd_started(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("own_ns_down")
+@pytest.mark.remedy("own_ns_faulty/down")
 def test_name_server_config_missing(community, operator):
     community["ana"].sh(f"rm {NSD_CONF}; systemctl restart nsd")
     operator.repair("ana")
@@ -54,7 +54,7 @@ def test_the_pool_has_one_name_server(operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("own_ns_not_set_up")
+@pytest.mark.remedy("own_ns_faulty")
 def test_publisher_missing_from_delegation(community, operator):
     community.set_zone(POOL_PARENT, re.sub(".*rosa-.*", "", community.zones[POOL_PARENT]))
     operator.repair("rosa")
@@ -66,7 +66,7 @@ def test_one_of_two_name_servers_stopped(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("own_ns_not_set_up/no_transfer")
+@pytest.mark.remedy("own_ns_faulty/no_transfer")
 def test_a_name_server_no_longer_transfers_the_zone(community, operator):
     rosa = community["rosa"]
     rosa.write("/etc/nsd/old", dump_pool(rosa))

@@ -90,7 +90,7 @@ def check_until_green(community):
         check_until(
             community,
             name,
-            lambda all: {each["code"] for each in all} <= {"single_name_server", "no_second_publisher"},
+            lambda all: {each["code"] for each in all} <= {"single_name_server"},
         )
 
 

@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.ordered]
 SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/pool"
 
 
-@pytest.mark.remedy("ns_stale")
+@pytest.mark.remedy("ns_faulty/stale")
 def test_a_secondary_no_longer_transfers_the_zone(community, operator):
     """The secondary transfers from ana's NSD. A stale zone is reported after three minutes."""
     ana, secondary = community["ana"], community.external
@@ -30,7 +30,7 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, SECONDARY_ZONE))
     secondary.sh("systemctl restart nsd")
     community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
-    operator.add_manual_step("ns_stale", allow_transfers)
+    operator.add_manual_step("ns_faulty/stale", allow_transfers)
     operator.repair("luz")
 
 

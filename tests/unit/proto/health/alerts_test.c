@@ -352,8 +352,23 @@ static void upgrade_keeps_alert_stored_without_member(void **state)
 	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
 }
 
+static void upgrade_does_not_resolve_a_retired_warning(void **state)
+{
+	static const char *const retired[] = {"ns_stale", "single_name_server"};
+
+	(void)state;
+	for (unsigned i = 0; i < 2; i++) {
+		warn(FINDING_NS_FAULTY);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+		restart();
+		memcpy(alerts.list[0].subject, retired[i], strlen(retired[i]) + 1);
+		assert_int_equal(run_after(ALERT_REDETECT_MS, JOB_OK), NOTHING);
+		assert_int_equal(alerts.count, 0);
+	}
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(resolves_outage_even_if_dns_is_untestable),
+UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
         TEST(upgrade_keeps_alert_stored_without_member), TEST(lost_mail_alerts_without_recovery_notice),
         TEST(unreached_relay_alerts_once_and_needs_evidence_to_resolve),

@@ -66,7 +66,7 @@ static void warns_on_one_bogus_server_and_fails_on_all(void **state)
 	assert_diagnosis("ok luz.test");
 	assert_warnings(LUZ, "ns_faulty/expired ana mx.libre.test ns1.libre.test");
 	assert_warnings(EVA, "ns_faulty/expired ana mx.libre.test ns1.libre.test");
-	assert_warnings(PAZ, "no_role");
+	assert_warnings(PAZ, "");
 	copies[1].status = SIGNATURE_NO_ANSWER;
 	assert_diagnosis("ds_wrong luz.test mx.libre.test");
 	copies[0].status = SIGNATURE_NO_ANSWER;
@@ -111,9 +111,6 @@ static void zone_copy_is_stale_with_under_21_days_left(void **state)
 	found.ds_count = 0;
 	assert_warnings(ANA, "");
 	assert_int_equal(days_left(), 29);
-	copies[0].expires_s += DAY_S;
-	assert_warnings(ANA, "dnssec_ready mx.libre.test");
-	assert_warnings(LUZ, "");
 }
 
 static void publishers_get_three_minutes_to_exchange_keys(void **state)
@@ -149,7 +146,7 @@ static void does_not_suggest_publisher_with_dynamic_address(void **state)
 	cluster.nodes[EVA].settings.public_host = (struct domain_name){"dyn.test"};
 	cluster_configure(EVA);
 	cluster_run(20);
-	assert_warnings(LUZ, "no_second_publisher mx.libre.test");
+	assert_warnings(LUZ, "single_name_server mx.libre.test");
 }
 
 static void reports_host_without_tlsa_when_dane_is_expected(void **state)

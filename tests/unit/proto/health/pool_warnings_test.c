@@ -43,8 +43,8 @@ static void warns_on_one_server_down_and_fails_on_all(void **state)
 	assert_diagnosis("ok luz.test");
 	assert_warnings(LUZ, "ns_faulty/down ana mx.libre.test ns1.libre.test REFUSED");
 	assert_warnings(EVA, "ns_faulty/down ana mx.libre.test ns1.libre.test REFUSED");
-	assert_warnings(ANA, "own_ns_down ana mx.libre.test ns1.libre.test REFUSED");
-	assert_warnings(PAZ, "no_role");
+	assert_warnings(ANA, "own_ns_faulty/down ana mx.libre.test ns1.libre.test REFUSED");
+	assert_warnings(PAZ, "");
 	faults[1] = IS_DOWN;
 	assert_diagnosis("pool_down ana luz.test mx.libre.test REFUSED");
 	assert_warnings(LUZ, "");
@@ -61,9 +61,9 @@ static void a_publisher_needs_its_ns_record(void **state)
 {
 	(void)state;
 	faults[0] = HAS_MOVED;
-	assert_warnings(ANA, "own_ns_not_set_up mx.libre.test");
+	assert_warnings(ANA, "own_ns_faulty mx.libre.test");
 	core_set_host_status(cluster.nodes[ANA].core, &(struct host_status){.pending_zone = "b.test"});
-	assert_warnings(ANA, "own_ns_not_set_up/no_transfer b.test");
+	assert_warnings(ANA, "own_ns_faulty/no_transfer b.test");
 }
 
 static void former_publisher_ns_is_removable_only_if_another_works(void **state)

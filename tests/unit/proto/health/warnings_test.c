@@ -42,7 +42,6 @@ static void a_working_mesh_has_no_warning(void **state)
 	assert_int_equal(cluster_view(EVA).warning_count, 0);
 	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
 	assert_int_equal(cluster_view(PAZ).health.state, HEALTH_UNCONFIGURED);
-	assert_non_null(cluster_warning(PAZ, FINDING_NO_ROLE));
 }
 
 static void logs_warning_when_raised_and_cleared(void **state)
@@ -74,7 +73,7 @@ static void reports_host_status_as_warnings(void **state)
 	core_set_host_status(cluster.nodes[ANA].core, &host);
 	assert_non_null(cluster_warning(LUZ, FINDING_LISTEN_FAILED));
 	assert_non_null(cluster_warning(LUZ, FINDING_PUBLIC_ADDRESS_CHANGED));
-	assert_non_null(cluster_warning(ANA, FINDING_OWN_NS_NOT_SET_UP));
+	assert_non_null(cluster_warning(ANA, FINDING_OWN_NS_FAULTY));
 }
 
 static void a_warning_is_dropped_while_its_cause_is_present(void **state)
@@ -242,7 +241,6 @@ static void mail_for_a_blocked_member_is_reported_as_held(void **state)
 	cluster_configure(EVA);
 	cluster_run(60);
 	assert_int_equal(expect_warning(EVA, FINDING_BLOCKED_MAIL_ON_HOLD, LUZ)->count, 3);
-	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
 static void reports_friend_that_left(void **state)
@@ -297,9 +295,6 @@ static void ignores_removed_friend_until_new_request(void **state)
 	cluster_configure(EVA);
 	cluster_wait(60);
 	expect_warning(LUZ, FINDING_FRIEND_REQUEST, EVA);
-
-	remove_last_friend(ANA); /* paz, who has no other friend */
-	assert_null(cluster_warning(ANA, FINDING_UNKNOWN_PEER));
 }
 
 static void reports_vpn_address_mismatch_with_friends_file(void **state)
@@ -440,11 +435,11 @@ static void warns_about_settings_that_disable_relaying(void **state)
 	paz->friend_count = paz->ingress.pin_count = 0;
 	paz->observe = true;
 	cluster_configure(PAZ);
-	assert_warnings(PAZ, "no_friends; no_role; observe_mode");
+	assert_warnings(PAZ, "no_friends; observe_mode");
 	paz->observe = false;
 	paz->relay = true;
 	cluster_configure(PAZ);
-	assert_warnings(PAZ, "no_friends; no_role/no_domains; no_tls_key");
+	assert_warnings(PAZ, "no_friends; no_tls_key");
 	paz->drain = true;
 	cluster_configure(PAZ);
 	assert_warnings(PAZ, "no_friends; no_tls_key; draining");

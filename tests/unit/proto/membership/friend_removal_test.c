@@ -111,7 +111,6 @@ static void the_link_stays_until_the_queue_is_empty(void **state)
 	empty_the_queue();
 	assert_true(is_removal_complete(LUZ, EVA));
 	assert_true(is_removal_complete(EVA, LUZ));
-	assert_null(cluster_warning(EVA, FINDING_UNKNOWN_PEER));
 }
 
 static void removal_by_home_only(void **state)
@@ -189,25 +188,6 @@ static void friend_that_never_relayed_is_removed_immediately(void **state)
 	assert_null(cluster_warning(LUZ, FINDING_FRIEND_REMOVED_US)); /* paz has never been her friend */
 	remove_friend(LUZ, PAZ);
 	assert_true(is_removal_complete(LUZ, PAZ));
-}
-
-static void early_refusal_does_not_list_former_friend_as_unknown_peer(void **state)
-{
-	(void)state;
-	cluster_add_friend(PAZ, LUZ);
-	cluster_configure(PAZ);
-	cluster_wait(5);
-	cluster_add_friend(LUZ, PAZ);
-	cluster_configure(LUZ);
-	cluster_wait(5);
-	remove_friend(PAZ, LUZ);
-	remove_friend(ANA, PAZ);
-	cluster_wait(5);
-	remove_friend(LUZ, PAZ);
-	cluster.nodes[LUZ].settings.former_count = 0; /* the entry is no longer needed */
-	cluster_configure(LUZ);
-	cluster_wait(20);
-	assert_null(cluster_warning(LUZ, FINDING_UNKNOWN_PEER));
 }
 
 static void removed_friend_can_be_added_again(void **state)
@@ -299,8 +279,7 @@ static void detects_lost_path_when_publisher_removes_sole_link(void **state)
 	expect_lost_path(ANA, EVA);
 }
 
-UNIT_MAIN(PAIR_TEST(early_refusal_does_not_list_former_friend_as_unknown_peer),
-        CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
+UNIT_MAIN(CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
         PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(removal_by_home_only),
         PAIR_TEST(removal_by_relay_only), PAIR_TEST(relay_keeps_link_until_farewell_arrives),
         PAIR_TEST(waits_16_days_for_silent_peer), PAIR_TEST(friend_that_never_relayed_is_removed_immediately),
