@@ -7,7 +7,6 @@ cd /usr/lib/meshd-image
 chown -R root:root .
 chmod 755 . ./*
 rm customize.sh users.sh
-cp /var/lib/dpkg/info/meshd.preinst check-upgrade
 ln -s "$PWD/systemctl" "$PWD/journalctl" /usr/bin
 printf '#!/bin/sh\nexec mman "$@"\n' >/usr/bin/man # mandoc's behavior depends on argv[0]
 chmod 755 /usr/bin/man

@@ -36,7 +36,7 @@ def python_files():
 
 
 def shell_files():
-    maintainer_scripts = [f"debian/meshd.{name}" for name in ("preinst", "postinst", "prerm", "postrm")]
+    maintainer_scripts = [f"debian/meshd.{name}" for name in ("postinst", "prerm", "postrm")]
     return _find((*DIRECTORIES, "debian/image"), (".sh", ".bash"), ("/sh", "bash")) + maintainer_scripts
 
 

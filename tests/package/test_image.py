@@ -82,12 +82,6 @@ class InFront:
         wait_until_healthy(eva)
         assert "vpn_address" in re.sub(".\b", "", eva.sh_in_meshd_env("man meshd.conf"))
 
-    def test_rejects_volume_set_up_by_1_0(self, eva):
-        eva.sh("install -D /dev/null /root/old/etc/meshd/undo/out")
-        files, name = eva.sh("find /root/old"), eva.sh("docker inspect -f '{{.Image}}' correomesh")
-        output = eva.sh(f"! docker run --rm --network host --cap-add NET_ADMIN -v /root/old:/data {name}")
-        assert "meshctl undo out" in output and eva.sh("find /root/old") == files
-
     def test_two_friends_connect(self, eva, paz):
         eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
         paz.type("apt install ./meshd_*.deb")

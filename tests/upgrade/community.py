@@ -28,15 +28,13 @@ class Member(System):
     def __init__(self, name):
         super().__init__(name, f"mail.{name}.example", "/", prepare=clear_host_config)
         self.public = f"203.0.113.{NUMBERS[name]}"
+        self.package = None  # the path of the installed one
 
     def install(self, package):
         """Installs the package at this path, or upgrades to it."""
         shutil.copy(package, self.path("/root/meshd.deb"))
         self.sh("dpkg --no-triggers --install /root/meshd.deb")
-
-    def runs_1_1(self):
-        """Checks the command names, because an unreleased tree still has the previous version number."""
-        return "out" in self.sh("meshctl complete -- setup ''").split()
+        self.package = package
 
 
 def for_each(names, function):
@@ -69,21 +67,20 @@ class PackagedCommunity(Community):
             machine.sh("systemctl restart postfix")
 
     def setup_roles(self, name):
-        if name in RELAYS and self[name].runs_1_1():
-            self._setup_roles_with_1_1(self[name])
-        elif name in RELAYS:
+        if name in RELAYS:
             self.setup_relay(name)
             self.setup_publisher(name, "nsd")
 
-    @staticmethod
-    def _setup_roles_with_1_1(machine):
-        """The shared helpers expect the current commands and wording."""
+    def setup_roles_with_2_0(self, name):
+        """The shared helpers expect the current wording."""
+        machine = self[name]
         output = machine.sh("meshctl setup relay --yes", check=False)
-        if "Then type again" in output:
-            machine.run("sh", "-ec", "\n".join(re.findall(r"^  (.*)$", output, re.M)))
+        steps, must_continue, _ = output.partition("To continue setup")
+        if must_continue:
+            machine.run("sh", "-ec", "\n".join(re.findall(r"^  (.*)$", steps, re.M)))
             output = machine.sh("meshctl setup relay --yes")
-        assert "Done." in output or "Nothing is missing." in output, output
-        assert "nsd answers for" in machine.sh("systemctl start nsd; meshctl setup dns --yes")
+        assert "Done." in output or "No changes are needed." in output, output
+        assert "nsd is serving" in machine.sh("systemctl start nsd; meshctl setup publisher --yes")
 
     def plain_status(self, name):
         """Returns `status --json` as a script sees it, without explanations."""
@@ -98,8 +95,7 @@ class PackagedCommunity(Community):
         for name in DOMAINS:
             for publisher in RELAYS:
                 self.wait_for_relays(name, RELAYS, self[publisher].public)
-            headline = "MAIL ARRIVES" if self[name].runs_1_1() else "mail is arriving"
-            self.wait_for_output(name, "meshctl check", headline)
+            self.wait_for_output(name, "meshctl check", "mail is arriving")
 
     def diagnostics(self):
         line = "meshctl status; meshctl queue; systemctl --failed; journalctl -n 40 -u 'meshd*'"

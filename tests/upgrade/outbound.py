@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Outbound mail for the upgrade test: set up with 1.1's commands, and checked at the external receiver."""
+"""Outbound mail for the upgrade test: set up with 2.0's commands, and checked at the external receiver."""
 
 import re
 
-from tests.e2e.outbound_setup import publish_spf
 from tests.support.community import RELAY_CONFIG, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, mailbox_messages
@@ -14,14 +13,16 @@ EXIT_OF = {"ana": "rosa", "luz": "ana"}
 DAILY_LIMIT = 5000
 
 
-def set_up_with_1_1(c, home):
+def set_up_with_2_0(c, home):
     exit_name = EXIT_OF[home]
     c[exit_name].sh(f"meshctl setup exit {DAILY_LIMIT} --yes")
     wait_until(f"{home} sees the exit", lambda: c.member(home, exit_name)["offers_exit"], SECONDS, 1)
-    setup = f"meshctl setup out {exit_name} --yes"
-    publish_spf(c, c[home].sh(setup, check=False))
+    setup = f"meshctl setup outbound {exit_name} --yes"
+    (spf,) = re.findall(r'^ *(\S+ TXT "v=spf1 .*")$', c[home].sh(setup, check=False), re.M)
+    c.set_zone(DOMAINS[home], f"{c.zones[DOMAINS[home]]}\n{spf}")
+    c.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     output = c[home].sh(setup)
-    commands = "".join(re.findall(r"ype:\n((?:  .*\n)+)", output))
+    commands = "".join(re.findall(r"run:\n((?:  .*\n)+)", output))
     assert "relayhost" in commands, output
     c[home].run("sh", "-ec", commands)
 

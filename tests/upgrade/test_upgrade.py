@@ -104,6 +104,10 @@ def traffic(c):
     traffic.stop()
 
 
+def is_old(machine):
+    return machine.package == package_of(RELEASE)
+
+
 def restore(c, name, package):
     """Restores a member from the release fixture onto a fresh machine."""
     machine = c[name]
@@ -112,14 +116,13 @@ def restore(c, name, package):
         shutil.copy(RELEASE / name / file, machine.path("/root"))
     machine.sh(f"install -d -o meshd -g meshd {os.path.dirname(STATE_DB)}")
     machine.sh(f"install -o meshd -g meshd -m 600 /root/state.db {STATE_DB}")
-    machine.sh("meshctl restore /root/backup.tar")
-    c.setup_roles(name)
+    machine.sh("meshctl restore --yes /root/backup.tar")
 
 
 def upgrade(c, name, package):
     """Upgrades a member, checking that all services restart and the operator's files are unchanged."""
     machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
-    ours = "-name '*.lock' -o -name host-up"
+    ours = "-name '*.lock'"
     list_files = f"cd /etc; find meshd/{NET} postfix tinc {ours} -o -type f -exec sha256sum {{}} +"
     list_starts = f"systemctl show --value -p InvocationID {units}"
     files, starts = machine.sh(list_files), machine.sh(list_starts).split()
@@ -128,7 +131,6 @@ def upgrade(c, name, package):
     assert not set(starts) & set(machine.sh(list_starts).split())
     assert set(machine.sh(list_files).splitlines()) == set(files.splitlines())
     wait_until("tincd is unprivileged", lambda: machine.sh("pgrep -u meshd-tinc -x tincd"))
-    assert "systemctl" not in machine.read(f"/etc/tinc/{NET}/host-up")
 
 
 def queue_at(c, traffic, relay):
@@ -168,10 +170,11 @@ def test_old_release_starts_from_its_fixtures(c, before):
     for zone in community.ZONES:
         c.set_zone(zone, sandbox.read(RELEASE / f"{zone}.zone"))
     community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
+    community.for_each(RELAYS, c.setup_roles_with_2_0)
     c.external.sh("postconf -e smtp_tls_security_level=dane-only && systemctl reload postfix")
     c.wait_until_healthy()
     for home in outbound.EXIT_OF:
-        outbound.set_up_with_1_1(c, home)
+        outbound.set_up_with_2_0(c, home)
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     before["metrics"], before["records"] = metric_types(c["ana"]), pool_records(c)
     assert before["metrics"] and all(before["records"].values()), before["records"]
@@ -205,7 +208,7 @@ def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
 
 
 def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
-    assert c["ana"].runs_1_1() and not c[outbound.EXIT_OF["ana"]].runs_1_1()
+    assert is_old(c["ana"]) and not is_old(c[outbound.EXIT_OF["ana"]])
     c["luz"].sh(f"systemctl start {INGRESS}")
     c.wait_until_healthy()
     traffic.wait()
@@ -213,7 +216,7 @@ def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
 
 def test_new_home_works_with_an_old_relay_and_exit(c, traffic, new_package):
     upgrade(c, "luz", new_package)
-    assert not c["luz"].runs_1_1() and c[outbound.EXIT_OF["luz"]].runs_1_1()
+    assert not is_old(c["luz"]) and is_old(c[outbound.EXIT_OF["luz"]])
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "ana")
     c["luz"].sh(f"systemctl start {INGRESS}")
@@ -227,17 +230,6 @@ def test_releases_mail_quarantined_by_the_old_version(c, before):
     c.wait_until_mail_arrives("luz")
     c.run("luz", f"meshctl quarantine release {envelope['id']}")
     c.mail.wait(before["refused"])
-
-
-def test_dpkg_changes_nothing_while_a_port_from_1_0_is_in_use(c, new_package):
-    ana = c["ana"]
-    state = f"dpkg -s meshd; cksum /usr/sbin/meshd; systemctl show -p InvocationID {UNITS} {RELAY}"
-    before = ana.sh(state)
-    ana.sh("postconf -e best_mx_transport=smtp:[127.0.0.1]:2527")
-    with pytest.raises(AssertionError, match="  meshctl setup relay"):
-        ana.install(new_package)
-    assert ana.sh(state) == before
-    ana.sh(re.search(r"^  (postconf .*)", ana.sh("meshctl setup relay --yes"), re.M)[1])
 
 
 def test_the_last_member_upgrades_with_its_relay_in_front(c, traffic, new_package):
@@ -265,7 +257,7 @@ def test_status_is_unchanged(c, name):
 
     def is_the_same():
         status = c.plain_status(name)
-        for field in set(STEADY_FIELDS) - interface.retired_names():
+        for field in set(STEADY_FIELDS) - interface.retired_names(RELEASE.name):
             assert status.get(field) == kept.get(field), field
         return True
 
@@ -275,7 +267,7 @@ def test_status_is_unchanged(c, name):
 def test_exit_statuses_and_metric_types_are_unchanged(c, before):
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     changed = {line.split()[2] for line in before["metrics"] - metric_types(c["ana"])}
-    assert changed <= interface.retired_names()
+    assert changed <= interface.retired_names(RELEASE.name)
 
 
 def test_the_new_version_restores_a_backup_of_the_release(c, new_package):
