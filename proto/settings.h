@@ -193,8 +193,8 @@ static inline bool former_friend_is_recent(const struct former_friend *former, i
 const struct friend *settings_exit(const struct settings *settings, unsigned index);
 
 /*
- * Returns the friend with this name, ignoring case, or NULL. Version 1.1 allowed names that differ only in
- * case; those must match exactly. The list of friends need not be sorted.
+ * Returns the friend with this name, ignoring case, or NULL. Names that differ only in case, which a
+ * hand-edited file can contain, must match exactly. The list of friends need not be sorted.
  */
 const struct friend *settings_friend_named(const struct settings *settings, const char *name);
 

@@ -30,23 +30,11 @@ static bool is_part(const char *name)
 	return false;
 }
 
-static enum exit_status fail_part(const char *command, const char *name)
+static enum exit_status fail_part(const char *name)
 {
-	static const struct {
-		const char *old, *new;
-	} renamed[] = {{"dns", "publisher"}, {"out", "outbound"}};
 	char parts[128] = "";
 	size_t used = 0;
 
-	for (size_t i = 0; i < sizeof renamed / sizeof *renamed; i++) {
-		char remedy[64];
-
-		if (strcmp(name, renamed[i].old) != 0)
-			continue;
-		snprintf(remedy, sizeof remedy, "meshctl %s %s", command, renamed[i].new);
-		return fail_as(ERROR_INVALID_VALUE, remedy, _("\"%s\" was renamed to \"%s\" in version 2.0"),
-		        name, renamed[i].new);
-	}
 	for (const char *const *part = setup_parts; *part != NULL && used < sizeof parts; part++)
 		used += (size_t)snprintf(
 		        parts + used, sizeof parts - used, "%s%s", used > 0 ? ", " : "", *part);
@@ -144,7 +132,7 @@ enum exit_status command_setup(struct cli *cli)
 	size_t size;
 
 	if (!is_part(part))
-		return fail_part("setup", part);
+		return fail_part(part);
 	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
 	if (cli_option(cli, "--server") != NULL &&
@@ -183,7 +171,7 @@ static enum exit_status run_with_arguments(
 enum exit_status command_undo(struct cli *cli)
 {
 	if (cli->argc > 0 && !is_part(cli->argv[0]) && strcmp(cli->argv[0], "vpn") != 0)
-		return fail_part("undo", cli->argv[0]);
+		return fail_part(cli->argv[0]);
 	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }
 

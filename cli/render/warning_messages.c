@@ -795,8 +795,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("queued mail for {member} has expired"),
                 .text = N_("Mail for {member} expired in this relay's queue: {messages}, most recently on "
                            "{expired}. The senders may not have received a bounce."),
-                .remedy = N_("Let {member} know. Their server will not report this until it reconnects, and "
-                             "only if it runs version 2.0 or later."),
+                .remedy = N_("Let {member} know. Their server will not report this until it reconnects."),
         },
         {
                 .code = "absence_notice_failed",

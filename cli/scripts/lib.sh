@@ -440,19 +440,6 @@ other_programs_on_port_25() {
 	listeners_on 25 | awk '$1 !~ /^(127[.]|\[::1\])/ { print $2 }'
 }
 
-# is_postfix_ignored: succeeds if the `mta` setting overrides a configured Postfix. That may be deliberate,
-# but version 1.1 also stored the setting if init ran before Postfix was installed.
-is_postfix_ignored() {
-	[ "$mta" != postfix ] && [ -e "$postfix_config_dir/main.cf" ] && ! in_image &&
-		grep -q '^mta[[:blank:]]' "$etc/meshd.conf"
-}
-
-print_postfix_ignored() {
-	info "Postfix and its queue are ignored because meshd.conf contains \"mta %s\".
-		If Postfix is your mail server, run:
-		  meshctl config unset mta" "$mta"
-}
-
 # is_local_address HOST: succeeds if this name or address refers to this machine.
 is_local_address() {
 	for address in $(getent ahosts "$1" | cut -d ' ' -f 1 | sort -u); do

@@ -67,7 +67,7 @@ remove_relay() {
 
 # --- Outbound mail ---
 
-# The commands from `setup outbound` saved the old values in smarthost.undo, except in version 1.1.
+# The commands from `setup outbound` saved the old values in smarthost.undo.
 print_postfix_removal() {
 	info "To remove it from %s, run:" Postfix
 	cat <<END
@@ -175,7 +175,7 @@ list_parts() {
 	done
 }
 
-# part_name JOURNAL: prints the part's name on the command line. Journals keep their names from version 1.1.
+# part_name JOURNAL: prints the part's name on the command line.
 part_name() {
 	case $1 in
 	dns) echo publisher ;;

@@ -296,13 +296,11 @@ static bool is_resolved(
 static bool affects_other_member(const struct alerts *alerts, const struct alert *alert)
 {
 	struct domain_name name = name_of(alert);
-	bool covers_all = strcmp(alert->subject, name.text) == 0; /* version 1.1 stored no member */
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *other = &alerts->list[i];
 
-		if (other->is_failing && (covers_all || was_reported(other)) &&
-		        strcmp(name_of(other).text, name.text) == 0)
+		if (other->is_failing && was_reported(other) && strcmp(name_of(other).text, name.text) == 0)
 			return true;
 	}
 	return false;

@@ -4,7 +4,6 @@
 enum {
 	SMTP_NO_STORAGE = 452,
 	SMTP_BAD_SYNTAX = 501,
-	SMTP_REJECTED = 550,
 	SMTP_TOO_LARGE = 552,
 };
 
@@ -103,8 +102,7 @@ unsigned exit_reply_code(const struct exchange_result *result)
 		return EXIT_ACCEPTED;
 	if (code == SMTP_BAD_SYNTAX && is_about_address)
 		return code;
-	/* Defer on 550: only version 1.1 exits send it here, from a From check with false positives. */
-	if (code / 100 == 5 && code != SMTP_REJECTED && result->step == STEP_MESSAGE)
+	if (code / 100 == 5 && result->step == STEP_MESSAGE)
 		return code;
 	if ((code == SMTP_TOO_LARGE || code == SMTP_NO_STORAGE) && result->step >= STEP_MAIL)
 		return code;

@@ -29,7 +29,7 @@ enum exit_names {
 
 /* The HELO that the exit uses for this friend's null-sender mail. The values are part of the wire format. */
 enum bounce_helo {
-	BOUNCE_HELO_UNKNOWN = 0, /* no HELO name yet, or a 1.1 exit (same name for all friends) */
+	BOUNCE_HELO_UNKNOWN = 0, /* no HELO name yet */
 	BOUNCE_HELO_NAME = 1,    /* the exit's HELO name, reserved for this friend */
 	BOUNCE_HELO_LITERAL = 2, /* the exit's address literal */
 	BOUNCE_HELOS = BOUNCE_HELO_LITERAL + 1

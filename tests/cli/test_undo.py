@@ -46,17 +46,11 @@ def test_works_after_package_removal(undo, tmp_path):
     assert done.returncode == 0, done.stderr
 
 
-def test_undo_publisher_replays_the_journal_of_version_1_1(undo, tmp_path):
+def test_undo_publisher_replays_the_journal_named_dns(undo, tmp_path):
     (tmp_path / "zone").touch()
     (tmp_path / "undo/dns").write_text("file\tzone\n")
     assert "publisher" in undo.run("publisher").stdout
     assert not (tmp_path / "zone").exists() and not (tmp_path / "undo/dns").exists()
-
-
-@pytest.mark.parametrize("command", ["setup", "undo"])
-@pytest.mark.parametrize("old, new", [("dns", "publisher"), ("out", "outbound")])
-def test_old_part_name_is_rejected_with_the_new_command(server, command, old, new):
-    assert f"meshctl {command} {new}\n" in server.refuses(command, old)
 
 
 def test_reverts_lines_and_preserves_later_edits(undo, tmp_path):

@@ -233,7 +233,6 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
     for command, reply, code in [
         ("RCPT", "554 No", 451),
         ("RCPT", "501 Bad", 501),
-        (".", "550 5.7.1 The From header has no domain", 451),  # from a 1.1 exit
         (".", "554 5.4.0 Error: too many hops", 554),
         (".", "552 Large", 552),
         (".", rig.HANG_UP, 451),

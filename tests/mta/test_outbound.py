@@ -76,12 +76,12 @@ class TestOutboundRelay:
 
     @pytest.mark.parametrize("author", ["ana@rosa.test", "ana", "luz@luz.test\0"], ids=ascii)
     def test_delivers_mail_from_any_author(self, session, sender_mx, author):
-        """A forward can have any From header, and a home would retry after a 550."""
+        """A forward can have any From header."""
         assert self.submit(session, f"From: {author}") == 250
         sender_mx.wait_for_message()
 
     def test_accepts_and_can_bounce_deeply_nested_mime(self, session, home, sender_mx):
-        """Postfix would reply 550, and the home's retries of such a forward would use up its daily limit."""
+        """Postfix's MIME parser would reject such a forward."""
         parts = (f"Content-Type: multipart/mixed; boundary={n}b\r\n\r\n--{n}b" for n in range(110))
         home.route("active")
         sender_mx.replies = {"end of DATA": "554 5.6.0 Too deep"}

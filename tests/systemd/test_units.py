@@ -117,7 +117,7 @@ def test_tincd_is_confined(ana):
     assert ana.sh(f"ls /proc/{pid}/root/etc/meshd") == ""
 
 
-def test_setup_confines_the_tincd_of_an_older_installation(ana):
+def test_setup_restores_the_sandbox_of_tincd(ana):
     ana.sh(f"rm -r /etc/systemd/system/tinc@*.d; systemctl daemon-reload; systemctl restart tinc@{NET}")
     ana.sh("meshctl setup vpn --yes")
     wait_until("tincd is unprivileged", lambda: ana.sh("pgrep -u meshd-tinc -x tincd"))

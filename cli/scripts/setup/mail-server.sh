@@ -23,7 +23,7 @@ chosen_server=''
 has_system_postfix() {
 	[ -e "$postfix_config_dir/main.cf" ] || return
 	[ "$mta" != postfix ] || return 0
-	# Version 1.1 stored `mta other` if Postfix was installed after init.
+	# Even with `mta other`, a Postfix that is listening must make way for the relay.
 	! in_image && { listeners_on 25 && listeners_on 26; } | grep -q ' master$'
 }
 

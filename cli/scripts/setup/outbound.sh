@@ -153,8 +153,7 @@ warn_of_dynamic_addresses() {
 print_outbound_limitations() {
 	announce "Sending through an exit differs from sending directly:
 		- MTA-STS and your server's own TLS policies no longer apply.
-		- DANE applies only if the exit runs version 2.0 or later and its resolver
-		  validates DNSSEC.
+		- DANE applies only if the exit's resolver validates DNSSEC.
 		- At a friend's exit, strict receivers reject your bounces and auto-replies
 		  unless your server signs them with DKIM."
 	[ "$server" != mox ] || warn_of_requiretls
@@ -225,7 +224,7 @@ advise_helo_spf() {
 	echo "  $(meshctl spf-line -- "$1" "$wanted")"
 }
 
-# Version 1.1 exits use one HELO name for all friends, so an SPF record for it would let them send as us.
+# SPF for an exit's HELO name is safe only if the exit reserves that name for us.
 advise_null_sender() {
 	status=$(query_meshd status || :)
 	for exit in $exits; do
@@ -240,9 +239,8 @@ advise_null_sender() {
 				need DKIM. If it is your own VPS, you can instead give it a PTR record and a
 				helo_name in your domain, then run this command again." "$exit"
 		else
-			info "Bounces and auto-replies through %s need DKIM. Don't publish SPF for its HELO
-				name yet: that is safe only with version 2.0, which it hasn't reported." \
-				"$exit"
+			info "Bounces and auto-replies through %s need DKIM. It has not reported a HELO
+				name in your domain, so SPF cannot cover them." "$exit"
 		fi
 	done
 }

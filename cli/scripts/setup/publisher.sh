@@ -6,7 +6,7 @@
 # checks the delegation and prints any records missing from the parent zone.
 : || . "$share/variables.sh" # for shellcheck
 set -eu
-part=dns # the journal keeps its name from version 1.1
+part=dns # the journal's name; see part_name in undo.sh
 
 # --- The name server's configuration ---
 

@@ -444,10 +444,6 @@ main() {
 	require_preconditions
 	choose_home_port
 	find_mail_server
-	case $server in '' | '?' | master | Postfix)
-		[ -n "${MESHD_IN_DOCTOR:-}" ] || ! is_postfix_ignored || print_postfix_ignored
-		;;
-	esac
 	is_new=yes
 	if [ -z "$server_port" ]; then
 		[ "$relay" = no ] || ! relay_is_running || is_new=no

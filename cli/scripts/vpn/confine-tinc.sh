@@ -17,9 +17,6 @@ setpriv --reuid meshd-tinc --regid meshd-tinc --clear-groups test -r "$tinc/tinc
 		Make sure that this user exists (see meshd(8)) and can access /etc/tinc, then run:
 		  meshctl setup vpn" "$tinc/tinc.conf"
 
-# Remove this version 1.1 hook command, which requires root. Old backups contain it too.
-replace_line "$tinc/host-up" "systemctl try-reload-or-restart --no-block meshd@$net # a friend is back"
-
 tinc_needs_sandbox || exit 0
 install -D -m 644 "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in.new"
 replace_file "$tinc_drop_in.new" "$tinc_drop_in"

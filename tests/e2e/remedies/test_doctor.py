@@ -97,22 +97,6 @@ def test_mta_without_driver_stopped(community, luz, operator):
     operator.repair("luz")
 
 
-def test_version_1_1_stored_mta_other_before_postfix_was_installed(community, luz):
-    fix = "meshctl config unset mta"
-
-    def shows_fix(command):
-        return fix in " ".join(luz.sh(f"meshctl {command}", check=False).split())
-
-    community.configure("luz", "mta", "other")
-    assert shows_fix("status")
-    luz.sh("systemctl stop postfix")  # it can't start while the relay has port 25
-    assert shows_fix("setup relay --dry-run")
-    luz.sh(f"systemctl start postfix; {fix}")
-    assert not shows_fix("status")
-    luz.sh("meshctl check", check=False)
-    community.wait_until_mail_arrives("luz")
-
-
 @pytest.mark.remedy("doctor:tinc_address_stale")
 def test_stale_tinc_address(luz, operator):
     def correct_address(finding):

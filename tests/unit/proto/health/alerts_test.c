@@ -339,19 +339,6 @@ static void a_domain_that_stays_broken_does_not_silence_later_failures(void **st
 	}
 }
 
-static void upgrade_keeps_alert_stored_without_member(void **state)
-{
-	struct finding dead = finding_make(FINDING_RELAY_WITHDRAWN, (uint8_t[KEY_SIZE]){1}, NULL);
-
-	(void)state;
-	warn(FINDING_RELAY_WITHDRAWN);
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
-	restart();
-	warnings = (struct warnings){.list = &dead, .count = 1};
-	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
-	assert_int_equal(run_after(ALERT_REDETECT_MS / 2, JOB_OK), NOTHING);
-}
-
 static void upgrade_does_not_resolve_a_retired_warning(void **state)
 {
 	static const char *const retired[] = {"ns_stale", "single_name_server"};
@@ -370,7 +357,7 @@ static void upgrade_does_not_resolve_a_retired_warning(void **state)
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
-        TEST(upgrade_keeps_alert_stored_without_member), TEST(lost_mail_alerts_without_recovery_notice),
+        TEST(lost_mail_alerts_without_recovery_notice),
         TEST(unreached_relay_alerts_once_and_needs_evidence_to_resolve),
         TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),
         TEST(a_pending_test_is_not_a_recovery), TEST(the_postmaster_gets_one_copy_while_an_alert_is_retried),

@@ -85,7 +85,7 @@ static void only_address_and_message_rejections_are_final(void **state)
 	        {STEP_RCPT, 501, 501},
 	        {STEP_EHLO, 501, 451},
 	        {STEP_MESSAGE, 554, 554},
-	        {STEP_MESSAGE, 550, 451},
+	        {STEP_MESSAGE, 550, 550},
 	        {STEP_DATA, 554, 451},
 	        {STEP_EHLO, 552, 451},
 	        {STEP_MAIL, 552, 552},
