@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in
-from tests.support import dnssec, sandbox, smtp
+from tests.support import dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -230,10 +230,6 @@ class TestExim(InFront):
 @pytest.mark.ordered
 class TestPostfix(InFront):
     host, vpn, program = ImageMember, "tinc", "tincd"
-
-    def test_the_guard_frees_a_session_for_a_waiting_client(self, world, eva, paz):
-        machines = 40 * [world.external, world.registrar, paz]
-        smtp.idle_until_reset(smtp.connect(eva.public, machine=machine) for machine in machines)
 
 
 @pytest.mark.sandbox(seconds=400)

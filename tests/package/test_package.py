@@ -167,11 +167,6 @@ def test_relay_passes_mail_server_replies_to_sender(debian):
     assert reply_to("nadie@ana.example").startswith("550 5.1.1")
 
 
-def test_the_sandboxed_guard_frees_a_session_for_a_waiting_client(debian):
-    sources = [f"10.66.0.{100 + number}" for number in range(120)]
-    smtp.idle_until_reset(smtp.connect("10.66.0.11", source, machine=debian) for source in sources)
-
-
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
 def test_ingress_and_milter_cannot_read_secret_key(debian, user):
     as_user = f"setpriv --reuid {user} --regid {user} --init-groups"

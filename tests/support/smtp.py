@@ -5,11 +5,8 @@ All functions accept Session's keyword arguments.
 """
 
 import contextlib
-import errno
 import socket
 import ssl
-
-from tests.support.sandbox import wait_until
 
 HELO_NAME = "sender.example"
 SENDER = f"x@{HELO_NAME}"
@@ -20,17 +17,6 @@ def connect(to, source=None, port=25, machine=None):
     """Returns a socket, without waiting for the greeting."""
     with machine.network() if machine else contextlib.nullcontext():
         return socket.create_connection((to, port), REPLY_SECONDS, source and (source, 0))
-
-
-def idle_until_reset(sockets):
-    """Holds connections until one is reset, then closes them all. Postfix's own timeout causes no reset."""
-    with contextlib.ExitStack() as stack:
-        held = [stack.enter_context(each) for each in sockets]
-        wait_until(
-            "a connection is reset",
-            lambda: errno.ECONNRESET
-            in [each.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) for each in held],
-        )
 
 
 class Session:
