@@ -3,24 +3,15 @@
  * Jobs that exchange data with the ingress. meshd and the ingress share two files instead of a socket, so
  * each keeps working while the other is down.
  */
-#include "agent/jobs/ingress_files.h"
-
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "agent/jobs/job.h"
 #include "agent/net/sockaddr.h"
-#include "proto/util/alloc.h"
 #include "store/ingress_relays.h"
 #include "store/ingress_status.h"
-#include "store/record_json.h"
-
-enum { SMALL_FILE_BYTES = 256 * 1024 };
 
 void job_relay_roster(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
@@ -62,49 +53,6 @@ static bool is_disk_full(const char *directory)
 	       (disk.f_files > 0 && disk.f_favail == 0);
 }
 
-static void check_disk_and_port(
-        const struct paths *paths, const struct config *config, struct ingress_result *result)
-{
-	result->is_disk_full = is_disk_full(paths->ingress);
-	result->has_listener = has_listener(&config->settings.vpn.address, config->ingress_port);
-}
-
-/*
- * Parses a small regular file, or returns NULL. The file belongs to the ingress, which must not be able to
- * stall the daemon with a FIFO, a lease or a file that keeps growing.
- */
-static json_t *read_small_json(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
-	struct stat file;
-	json_t *value = NULL;
-
-	if (fd < 0)
-		return NULL;
-	if (fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && file.st_size <= SMALL_FILE_BYTES) {
-		size_t size = (size_t)file.st_size;
-		char *text = allocate(size + 1, 1);
-
-		if (read(fd, text, size) == file.st_size)
-			value = json_loadb(text, size, 0, NULL);
-		free(text);
-	}
-	close(fd);
-	return value;
-}
-
-bool ingress_files_try_status(
-        const struct paths *paths, const struct config *config, struct ingress_result *result)
-{
-	json_t *value = read_small_json(path_join(paths->ingress_run, INGRESS_STATUS_FILE).text);
-	bool is_valid = record_from_json(&ingress_status_schema, value, &result->report, NULL);
-
-	json_decref(value);
-	if (is_valid)
-		check_disk_and_port(paths, config, result);
-	return is_valid;
-}
-
 void job_ingress_status(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
@@ -112,7 +60,9 @@ void job_ingress_status(
 	int error = access(file.text, R_OK) == 0 ? 0 : errno;
 
 	(void)request;
-	check_disk_and_port(worker->paths, worker->config, &result->ingress);
+	result->ingress.is_disk_full = is_disk_full(worker->paths->ingress);
+	result->ingress.has_listener =
+	        has_listener(&worker->config->settings.vpn.address, worker->config->ingress_port);
 	if (ingress_status_read(worker->paths, &result->ingress.report) || error == ENOENT)
 		return;
 	job_result_fail(result, JOB_ERROR_FAILED,

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "agent/jobs/ingress_files.h"
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
 #include "store/job_codec.h"
@@ -14,9 +13,7 @@ struct running_job {
 	struct job_runner *runner;
 	enum job type;
 	uint64_t id;
-	char *input;             /* the encoded request */
-	struct process *process; /* NULL until a worker is started */
-	uv_timer_t timer;        /* defers the fast path until job_runner_start() has returned */
+	struct process *process;
 	job_done_fn *done;
 	void *context;
 };
@@ -24,26 +21,16 @@ struct running_job {
 struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
-	const struct config *config;
 	struct running_job *running; /* linked list */
 };
 
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config)
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
 {
 	struct job_runner *runner = allocate(1, sizeof *runner);
 
 	runner->loop = loop;
 	runner->paths = paths;
-	runner->config = config;
 	return runner;
-}
-
-static void free_job(uv_handle_t *timer)
-{
-	struct running_job *job = timer->data;
-
-	free(job->input);
-	free(job);
 }
 
 void job_runner_destroy(struct job_runner *runner)
@@ -54,9 +41,8 @@ void job_runner_destroy(struct job_runner *runner)
 		return;
 	for (struct running_job *job = runner->running; job != NULL; job = next) {
 		next = job->next;
-		if (job->process != NULL)
-			process_abandon(job->process);
-		uv_close((uv_handle_t *)&job->timer, free_job);
+		process_abandon(job->process);
+		free(job);
 	}
 	free(runner);
 }
@@ -77,14 +63,6 @@ static void unlink_job(const struct running_job *job)
 	*link = job->next;
 }
 
-static void finish_job(struct running_job *job, struct job_result *result)
-{
-	unlink_job(job);
-	job->done(job->context, result);
-	job_result_fini(result);
-	uv_close((uv_handle_t *)&job->timer, free_job);
-}
-
 static void on_worker_done(void *context, const struct process_result *worker)
 {
 	struct running_job *job = context;
@@ -96,10 +74,13 @@ static void on_worker_done(void *context, const struct process_result *worker)
 		job_result_fail(&result, error_of(worker->outcome),
 		        codec_decode_reason(
 		                bytes_of(worker->output, worker->output_length), worker->message));
-	finish_job(job, &result);
+	unlink_job(job);
+	job->done(job->context, &result);
+	job_result_fini(&result);
+	free(job);
 }
 
-static void start_worker(const struct job_runner *runner, struct running_job *job)
+static void start_worker(const struct job_runner *runner, struct running_job *job, const char *input)
 {
 	const char *const argv[] = {"meshd", "--net", runner->paths->net, "--prefix", runner->paths->prefix,
 	        "--job", job_types[job->type].name, NULL};
@@ -107,43 +88,28 @@ static void start_worker(const struct job_runner *runner, struct running_job *jo
 	        .argv = argv,
 	        /* Our own binary even after an upgrade, so that the formats match. */
 	        .file = "/proc/self/exe",
-	        .input = text_bytes(job->input),
+	        .input = text_bytes(input),
 	        .timeout_ms = WORKER_TIMEOUT_MS,
 	};
 
 	job->process = process_start(runner->loop, &options, on_worker_done, job);
 }
 
-static void try_fast_path(uv_timer_t *timer)
-{
-	struct running_job *job = timer->data;
-	struct job_result result = {.type = job->type, .id = job->id};
-
-	if (ingress_files_try_status(job->runner->paths, job->runner->config, &result.ingress))
-		finish_job(job, &result);
-	else
-		start_worker(job->runner, job);
-}
-
 void job_runner_start(struct job_runner *runner, const struct job_request *request, uint64_t id,
         job_done_fn *done, void *context)
 {
 	struct running_job *job = allocate(1, sizeof *job);
+	char *input = codec_encode_request(request);
 
 	*job = (struct running_job){
 	        .next = runner->running,
 	        .runner = runner,
 	        .type = request->type,
 	        .id = id,
-	        .input = codec_encode_request(request),
 	        .done = done,
 	        .context = context,
 	};
 	runner->running = job;
-	uv_timer_init(runner->loop, &job->timer);
-	job->timer.data = job;
-	if (job->type == JOB_INGRESS_STATUS)
-		uv_timer_start(&job->timer, try_fast_path, 0, 0);
-	else
-		start_worker(runner, job);
+	start_worker(runner, job, input);
+	free(input);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * The job runner: runs each job of proto/jobs.h in a worker process (worker.h), so that the daemon's
- * loop never blocks. The one exception is the fast path in ingress_files.h.
+ * loop never blocks.
  *
  * It has no queue and no limit: the core's scheduler decides when a job starts (proto/task.h).
  */
@@ -10,7 +10,7 @@
 #include <uv.h>
 
 #include "proto/jobs.h"
-#include "store/config/config_files.h"
+#include "store/paths.h"
 
 struct job_runner;
 
@@ -18,7 +18,7 @@ struct job_runner;
 typedef void job_done_fn(void *context, const struct job_result *result);
 
 /* Returns an idle runner, never NULL. The arguments must outlive it. */
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, const struct config *config);
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths);
 
 /* Frees the runner; NULL is allowed. Running jobs finish, without a callback. */
 void job_runner_destroy(struct job_runner *runner);

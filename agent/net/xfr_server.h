@@ -12,6 +12,7 @@
 
 #include "agent/jobs/runner.h"
 #include "proto/effect.h"
+#include "proto/settings.h"
 
 /* A privileged port, so that no other local user can bind it and serve a false zone while meshd is down. */
 enum { XFR_PORT = 42 };
