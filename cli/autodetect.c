@@ -151,10 +151,13 @@ void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
 	freeifaddrs(interfaces);
 }
 
-void autodetect_public_address(const struct settings *settings, char *out, size_t size)
+void autodetect_public_address(const struct settings *given, const char *vpn_address, char *out, size_t size)
 {
-	struct address found4 = local_public_address(settings, ADDRESS_V4_BYTES);
-	struct address found6 = local_public_address(settings, ADDRESS_V6_BYTES);
+	struct settings settings = *given;
+
+	(void)address_parse(vpn_address, strcspn(vpn_address, " \t"), &settings.vpn.address);
+	struct address found4 = local_public_address(&settings, ADDRESS_V4_BYTES);
+	struct address found6 = local_public_address(&settings, ADDRESS_V6_BYTES);
 	struct address_text text4 = {""}, text6 = {""};
 
 	if (found4.length > 0)

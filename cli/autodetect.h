@@ -20,4 +20,5 @@ struct net_list autodetect_nets(const char *prefix, const char *program);
 /* Each function writes the detected default for its setting to `out`, or "" if it finds none. */
 void autodetect_name(const struct paths *paths, char *out, size_t size);
 void autodetect_vpn_address(const struct paths *paths, char *out, size_t size);
-void autodetect_public_address(const struct settings *settings, char *out, size_t size);
+/* Skips the VPN's interface. `vpn_address` is init's answer for that setting, which may be a VPN type. */
+void autodetect_public_address(const struct settings *given, const char *vpn_address, char *out, size_t size);

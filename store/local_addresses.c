@@ -60,21 +60,41 @@ struct address local_source_address(const struct address *to)
 	return source;
 }
 
+/* Compares two interface names without their address labels, as in "libre:avahi". */
+static bool is_same_interface(const char *one, const char *other)
+{
+	return bytes_equal(bytes_of(one, strcspn(one, ":")), bytes_of(other, strcspn(other, ":")));
+}
+
+/* Returns the name of the interface that has `address`, or "". */
+static const char *interface_of(const struct ifaddrs *interfaces, const struct address *address)
+{
+	for (const struct ifaddrs *at = interfaces; at != NULL && address->length > 0; at = at->ifa_next) {
+		struct address assigned = local_address_of(at->ifa_addr);
+
+		if (address_compare(&assigned, address) == 0)
+			return at->ifa_name;
+	}
+	return "";
+}
+
 struct address local_public_address(const struct settings *settings, unsigned length)
 {
-	struct address found = local_source_address(length == ADDRESS_V4_BYTES ? &elsewhere4 : &elsewhere6);
+	struct address routed = local_source_address(length == ADDRESS_V4_BYTES ? &elsewhere4 : &elsewhere6);
+	struct address found = {.length = 0};
 	struct ifaddrs *interfaces;
 
-	if (settings_is_public(settings, &found))
-		return found;
-	found = (struct address){.length = 0};
 	if (getifaddrs(&interfaces) != 0)
 		return found;
-	for (const struct ifaddrs *at = interfaces; at != NULL && found.length == 0; at = at->ifa_next) {
+	const char *tunnel = interface_of(interfaces, &settings->vpn.address);
+
+	for (const struct ifaddrs *at = interfaces; at != NULL; at = at->ifa_next) {
 		struct address address = local_address_of(at->ifa_addr);
 
-		if ((at->ifa_flags & IFF_UP) != 0 && address.length == length &&
-		        settings_is_public(settings, &address))
+		if ((at->ifa_flags & IFF_UP) == 0 || address.length != length ||
+		        !settings_is_public(settings, &address) || is_same_interface(at->ifa_name, tunnel))
+			continue;
+		if (found.length == 0 || address_compare(&address, &routed) == 0)
 			found = address;
 	}
 	freeifaddrs(interfaces);

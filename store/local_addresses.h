@@ -12,8 +12,8 @@ struct address local_source_address(const struct address *to);
 /*
  * Returns this machine's public IPv4 or IPv6 address (`length` 4 or 16): the source address of the default
  * route if that is public, or else the first public address of an interface. For the route, a stable IPv6
- * address is preferred to a temporary one (RFC 8981). The result has length 0 if there is none, as behind
- * NAT.
+ * address is preferred to a temporary one (RFC 8981). Addresses on the interface that has the VPN address
+ * never count, since some VPNs use a global prefix. The result has length 0 if there is none, as behind NAT.
  */
 struct address local_public_address(const struct settings *settings, unsigned length);
 

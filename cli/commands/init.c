@@ -302,7 +302,7 @@ static void detect(
 	if (id == ASK_NAME)
 		detect_name(cli, answers);
 	else if (id == ASK_PUBLIC_ADDRESS)
-		autodetect_public_address(given, value, VALUE_SIZE);
+		autodetect_public_address(given, answers->values[ASK_VPN_ADDRESS], value, VALUE_SIZE);
 	else if (id == ASK_VPN_ADDRESS)
 		autodetect_vpn_address(&cli->paths, value, VALUE_SIZE);
 	if (id == ASK_VPN_ADDRESS && value[0] == '\0' && answers->is_interactive && !answers->is_invited &&
