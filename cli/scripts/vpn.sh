@@ -11,9 +11,9 @@
 #	vpn.sh remove-peer PEER
 #	vpn.sh follow				reads one "PEER HOST..." line per disconnected friend
 #
-# vpn/KIND.sh implements these commands, plus `destroy` and `needs_tun`. It keeps one file per peer in $peers
-# and records each live link's source address in $run/seen (store/vpn_config.h). It must set $lock to a path
-# that only root can open, since anyone who can open it can lock it.
+# vpn/KIND.sh implements these commands, plus `destroy` and `check_requirements`. It keeps one file per peer
+# in $peers and records each live link's source address in $run/seen (store/vpn_config.h). It must set $lock
+# to a path that only root can open, since anyone who can open it can lock it.
 set -eu
 verb=$1
 shift
@@ -66,7 +66,7 @@ require_tun() {
 
 check_machine() {
 	require_ipv6
-	! needs_tun || require_tun
+	check_requirements
 }
 
 # install_all yes|ask

@@ -181,6 +181,19 @@ relayed_domains() {
 	postfix_domains relay_domains | grep -vFx -e "$(postfix_domains mydestination)" | unclaimed
 }
 
+# trusted_networks: prints the entries of the system Postfix's mynetworks that may include other hosts.
+trusted_networks() (
+	set -f
+	networks=$(postconf -hx mynetworks 2>/dev/null) || exit
+	for network in $(echo "$networks" | tr , ' '); do
+		case $network in
+		!* | localhost | 127.* | '[::1]'* | '[::ffff:127.'* | '[fe80:'*) continue ;;
+		esac
+		single=$(echo "$network" | sed -nE 's,^([0-9.]+)(/32)?$|^\[(.*)\](/128)?$,\1\3,p')
+		(has_address "$single" 2>/dev/null) || echo "$network"
+	done | paste -sd ' '
+)
+
 # public_names: filters out names that exist only in a private network.
 public_names() {
 	grep -Ev '[.](local|localdomain|localhost|lan|home|internal|invalid|onion|arpa|fritz[.]box)$' || :

@@ -234,6 +234,16 @@ choose_certificate() {
 
 print_relay_limitations() {
 	announce "AUTH and pre-greeting tests will no longer be available on port 25."
+	if [ "$server" != Postfix ] || in_image || ! trusted=$(trusted_networks); then
+		announce "If other hosts send mail through your server (mynetworks, or relay_from_hosts
+			in Exim), they must switch to port %s, and you must add any domains that it
+			forwards to them." "$HOME_PORT"
+	elif [ -n "$trusted" ]; then
+		announce "Your mail server relays for other hosts (mynetworks): %s
+			The relay trusts no network, so those hosts must switch to port %s.
+			You must also add each domain that your server forwards to them." \
+			"$trusted" "$HOME_PORT"
+	fi
 }
 
 # require_free_port PORT: exits if a program other than the mail server is using PORT.

@@ -9,8 +9,16 @@ peers=$tinc/hosts
 lock=$tinc/.lock
 start_command="install -d -o meshd-tinc $run/seen && tincd -n $net -U meshd-tinc"
 
-needs_tun() {
-	:
+# tinc 1.1 manages its keys, reloads and control socket differently.
+check_requirements() {
+	require_tun
+	case $(tincd --version 2>/dev/null) in 'tinc version 1.1'*)
+		die "This machine has tinc 1.1, but the VPN that meshctl creates needs tinc 1.0.
+			Install tinc 1.0, or start your own tinc network first. For a new community,
+			you can use WireGuard instead:
+			  meshctl init --vpn wireguard"
+		;;
+	esac
 }
 
 install_programs() {

@@ -21,8 +21,8 @@ kernel_has_wireguard() {
 	unshare --net ip link add probe type wireguard 2>/dev/null || [ -e /sys/module/wireguard ]
 }
 
-needs_tun() {
-	! kernel_has_wireguard
+check_requirements() {
+	kernel_has_wireguard || require_tun
 }
 
 install_programs() {
