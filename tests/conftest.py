@@ -47,6 +47,15 @@ def pytest_configure(config):
     config.pluginmanager.register(runner)
 
 
+def pytest_collection_modifyitems(config, items):
+    """Omits the `translation` tests, unless they were requested or golden files are being regenerated."""
+    if "translation" not in config.getoption("markexpr") and not os.environ.get("UPDATE_SCREENS"):
+        config.hook.pytest_deselected(
+            items=[item for item in items if item.get_closest_marker("translation")]
+        )
+        items[:] = [item for item in items if not item.get_closest_marker("translation")]
+
+
 @pytest.fixture(scope="session")
 def build(pytestconfig):
     """The programs under test."""

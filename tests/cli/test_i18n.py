@@ -18,26 +18,31 @@ def run_lib(server, code, language):
 @pytest.mark.parametrize(
     "lang, usage", [(SPANISH, "uso:"), ("es", "uso:"), ("fr_FR", "usage:"), ("", "usage:")]
 )
+@pytest.mark.translation
 def test_lang_selects_the_language(blank, lang, usage):
     assert blank.ok("--help", lang=lang).startswith(usage)
 
 
+@pytest.mark.translation
 def test_spanish_is_utf8(blank):
     assert "todavía" in blank.fails("key", lang=SPANISH)
 
 
 @pytest.mark.parametrize("setting, lang, prefix", [("es", "C", "Prueba con:"), ("en", SPANISH, "Try:")])
+@pytest.mark.translation
 def test_setting_overrides_lang(server, setting, lang, prefix):
     server.append("meshd.conf", f"language {setting}\n")
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
 @pytest.mark.parametrize("command", ["--help", "why --help", "trace"])
+@pytest.mark.translation
 def test_language_setting_applies_to_help_and_usage_errors(server, command):
     server.append("meshd.conf", "language es\n")
     assert "uso: meshctl" in server.run(*command.split())[1]
 
 
+@pytest.mark.translation
 def test_setup_script_inherits_language(server):
     server.stub_script("setup/publisher.sh", 'info "No changes are needed."\n')
     script = server.ok("setup", "publisher", "--print", lang=SPANISH)
@@ -47,6 +52,7 @@ def test_setup_script_inherits_language(server):
     assert done.stdout == "No hace falta ningún cambio.\n"
 
 
+@pytest.mark.translation
 def test_shell_message_may_be_continued_on_an_indented_line(blank):
     assert (
         run_lib(blank, 'info "No changes are \\\n\t\tneeded."', SPANISH) == "No hace falta ningún cambio.\n"
@@ -60,3 +66,8 @@ def test_shell_arguments_are_neither_formats_nor_terminal_codes(blank):
 @pytest.mark.parametrize("removal", ["MESHD_LOCALEDIR=/nonexistent", "env() { return 127; }"])
 def test_shell_falls_back_to_english_without_the_package(blank, removal):
     assert run_lib(blank, f'{removal}\ninfo "No changes are needed."', SPANISH) == "No changes are needed.\n"
+
+
+def test_only_untranslated_messages_fall_back_to_english(blank):
+    assert blank.ok("--help", lang=SPANISH) != blank.ok("--help")
+    assert run_lib(blank, 'info "A new message about %s." luz', SPANISH) == "A new message about luz.\n"

@@ -5,7 +5,6 @@ A command must be complete if it starts a line or follows a colon, a prompt or a
 mentions in backticks may omit arguments.
 """
 
-import ast
 import json
 import re
 import shlex
@@ -14,6 +13,7 @@ import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
+from tests.support.languages import LANGUAGES, documents, messages
 
 TYPED = re.compile(r"(?:^\s*|[:;#&] )(meshctl [a-z-].*?)(?=$|  |[.,:;] |[.:;]$| &&| [>|#(\[]|`)", re.M)
 MENTIONED = re.compile(r"`(meshctl [^`;|&>]*)")
@@ -44,26 +44,20 @@ FORMAT_SAMPLES = {
 }
 
 
-def catalog_texts():
-    for path in (SOURCE / "po").glob("*.po"):
-        entries = re.findall(r'^msg(?:id|str)\S* ((?:".*"\n)+)', sandbox.read(path), re.M)
-        yield from ("".join(map(ast.literal_eval, entry.splitlines())) for entry in entries)
-
-
 def untranslated_texts():
     """Yields remedies that consist of just a command, which are not in the catalogs."""
     for path in (SOURCE / "cli").rglob("*.c"):
         yield from re.findall(r'(?<!_\()" *(meshctl [a-z][a-z -]*)"[,;]', sandbox.read(path))
 
 
-def screens():
+def screens(language):
     """Yields only remedies, because other lines are wrapped and errors echo invalid input."""
-    for path in (SOURCE / "tests/cli/screens").glob("*.e[ns].txt"):
+    for path in (SOURCE / "tests/cli/screens").glob(f"*.{language}.txt"):
         yield from re.findall(r"(?<=:\n)(?: +(?:meshctl|systemctl) .*\n)+", sandbox.read(path))
 
 
-def documents():
-    paths = [*SOURCE.glob("*.md"), *(SOURCE / "doc").rglob("*.md"), *(SOURCE / "doc").rglob("*.[158]")]
+def document_texts(language):
+    paths = documents(language) + documents(language, "*.[158]")
     return [sandbox.read(path).replace("\\\n", "").replace("\\-", "-") for path in paths]
 
 
@@ -129,18 +123,21 @@ def refusals(server, key_line_of):
     return of
 
 
-def test_each_command_in_a_message_is_accepted(refusals):
-    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in catalog_texts()]
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_each_command_in_a_message_is_accepted(refusals, language):
+    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in messages(language)]
     texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
-    assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens()])) == {}
+    assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens(language)])) == {}
 
 
-def test_each_command_in_a_document_is_accepted(refusals):
-    assert refusals(find(TYPED, documents())) == {}
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_each_command_in_a_document_is_accepted(refusals, language):
+    assert refusals(find(TYPED, document_texts(language))) == {}
 
 
-def test_each_command_that_a_document_mentions_exists(refusals):
-    assert set(refusals(find(MENTIONED, documents())).values()) <= {"an argument is missing"}
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_each_command_that_a_document_mentions_exists(refusals, language):
+    assert set(refusals(find(MENTIONED, document_texts(language))).values()) <= {"an argument is missing"}
 
 
 @pytest.mark.parametrize(

@@ -1,34 +1,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The {remote} marker, which keeps --net out of commands meant for another machine (cli/net_option.h)."""
 
-import ast
 import re
 
 import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
+from tests.support.languages import LANGUAGES, catalog
 
 MARKER = "{remote}"
 
 
-def catalog_entries():
-    """Yields all forms of each message: the English first, then the translations."""
-    for path in (SOURCE / "po").glob("*.po"):
-        for entry in sandbox.read(path).split("\n\n"):
-            forms = re.findall(r'^msg(?:id|str)\S* ((?:".*"\n)+)', entry + "\n", re.M)
-            yield ["".join(map(ast.literal_eval, form.splitlines())) for form in forms]
-
-
+@pytest.mark.translation
 def test_translations_mark_the_same_commands():
-    for forms in catalog_entries():
+    for forms in catalog("es"):
         marked = [sorted(re.findall(r"\{remote\}meshctl [a-z-]*", form)) for form in forms]
         assert all(commands == marked[0] for commands in marked), forms
 
 
-def test_marker_always_precedes_meshctl():
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_marker_always_precedes_meshctl(language):
     """Anywhere else, it would be printed."""
-    for forms in catalog_entries():
+    for forms in catalog(language):
         assert not any(re.search(r"\{remot\w*\}", form.replace(MARKER + "meshctl", "")) for form in forms)
 
 

@@ -25,10 +25,10 @@ import pytest
 
 from tests.support.build import SOURCE
 from tests.support.golden import assert_golden, changed_lines
+from tests.support.languages import LANGUAGES
 from tests.support.remedy import refers_to_doctor, steps_in
 
 SCREENS = Path(__file__).parent / "screens"
-LANGUAGES = ["en", "es"]
 SEVERITIES = dict(
     re.findall(
         r"^FINDING\(\w+, (\w+), \w+, (\w+)", (SOURCE / "proto/health/findings.def").read_text("utf-8"), re.M

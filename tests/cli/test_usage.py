@@ -7,6 +7,7 @@ import pytest
 
 from tests.cli.server import EXIT_USAGE
 from tests.support.build import SOURCE
+from tests.support.languages import translated
 
 
 def test_help_begins_with_the_commands_for_a_new_user(blank):
@@ -41,7 +42,7 @@ def test_rejects_unknown_network(server):
     assert "has no network named otra" in server.refuses("--net", "otra", "key")
 
 
-@pytest.mark.parametrize("manual", ["doc/meshctl.1", "doc/es/meshctl.1"])
+@pytest.mark.parametrize("manual", ["doc/meshctl.1", translated("doc/es/meshctl.1")])
 def test_manual_describes_every_command(blank, manual):
     listed = blank.commands()
     described = re.findall(
@@ -83,7 +84,7 @@ def test_version(blank):
     assert re.fullmatch(r"meshctl \d+\.\d+.*\n", blank.ok("--version"))
 
 
-@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", "doc/es/meshd.conf.5"])
+@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", translated("doc/es/meshd.conf.5")])
 def test_every_setting_in_the_manual_exists(blank, manual):
     settings = re.findall(r"^\.It Cm ([a-z_]+)", (SOURCE / manual).read_text("utf-8"), re.MULTILINE)
     assert "vpn_address" in settings
@@ -91,7 +92,7 @@ def test_every_setting_in_the_manual_exists(blank, manual):
         assert "needs a value" in blank.refuses("init", "--" + setting.replace("_", "-"))
 
 
-@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", "doc/es/meshd.conf.5"])
+@pytest.mark.parametrize("manual", ["doc/meshd.conf.5", translated("doc/es/meshd.conf.5")])
 def test_example_in_the_manual_is_valid(server, key_line_of, manual):
     conf, domains = re.findall(r"\.Bd -literal\n(.*?)\.Ed", (SOURCE / manual).read_text("utf-8"), re.DOTALL)
     server.ok("friend", "add", key_line_of("ana"))

@@ -80,6 +80,7 @@ def community(build):
     return community
 
 
+@pytest.mark.translation
 def test_both_languages_have_the_same_commands():
     assert recipe("doc/es/meshd.8") == RECIPE
 

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks the documents' links, translations and quoted messages."""
 
-import ast
 import re
 
 import pytest
 
 from tests.support.build import SOURCE
+from tests.support.languages import LANGUAGES, documents, messages, translated
 
 ENGLISH_ONLY = ("demo.md", "reference/performance.md")
 PAGES = sorted(
@@ -28,9 +28,10 @@ def anchors_of(path):
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def test_no_link_is_broken():
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_no_link_is_broken(language):
     broken = []
-    for page in [*SOURCE.glob("*.md"), *SOURCE.glob("doc/**/*.md")]:
+    for page in documents(language):
         for file, anchor in re.findall(r"\]\(([\w./-]*)(?:#([\w-]+))?\)", page.read_text("utf-8")):
             target = page.parent / file if file else page
             if not target.exists() or (anchor and anchor not in anchors_of(target)):
@@ -43,6 +44,7 @@ def test_the_index_links_to_every_page():
 
 
 @pytest.mark.parametrize("english, spanish", TRANSLATIONS)
+@pytest.mark.translation
 def test_the_translation_has_the_same_outline_and_commands(english, spanish):
     pattern = re.compile(r"^#+ |^```console\n.*?^```", re.M | re.S)
     assert pattern.findall(read(spanish)) == pattern.findall(read(english))
@@ -54,13 +56,12 @@ def test_the_quick_start_matches_the_tested_guide():
     assert commands and commands == pattern.findall(read("doc/getting-started.md"))
 
 
-@pytest.mark.parametrize("folder, keyword", [("doc", "msgid"), ("doc/es", "msgstr")])
-def test_errors_quoted_in_troubleshooting_exist(folder, keyword):
+@pytest.mark.parametrize("folder, language", [("doc", "en"), translated("doc/es", "es")])
+def test_errors_quoted_in_troubleshooting_exist(folder, language):
     """Block quotes are our messages, with "..." for the variable parts. Other programs' are code blocks."""
-    entries = re.findall(rf'^{keyword}\S* ((?:".*"\n)+)', read("po/es.po"), re.M)
-    messages = [" ".join(ast.literal_eval(f"({entry})").split()) for entry in entries]
+    texts = [" ".join(message.split()) for message in messages(language)]
     quotes = re.findall(r"^> (.+)", read(f"{folder}/troubleshooting.md"), re.M)
     assert quotes
     for quote in quotes:
         pattern = ".+".join(map(re.escape, quote.split("...")))
-        assert any(re.search(pattern, message) for message in messages), quote
+        assert any(re.search(pattern, text) for text in texts), quote

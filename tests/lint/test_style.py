@@ -60,6 +60,7 @@ def test_declared_script_variables_are_really_set():
     assert from_scripts <= set(re.findall(r"(\w+)=", scripts))
 
 
+@pytest.mark.translation
 def test_all_messages_are_translated():
     sources.lint("dev/translations", "--check")
 

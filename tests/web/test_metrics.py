@@ -7,6 +7,7 @@ import pytest
 
 from tests.support import sandbox, schema
 from tests.support.build import SOURCE
+from tests.support.languages import translated
 
 RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
 
@@ -95,6 +96,6 @@ def test_rules_and_dashboard_use_only_metrics_that_exist(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) <= metric_names(site.request("/metrics").text)
 
 
-@pytest.mark.parametrize("file", ["reference/metrics.md", "es/reference/metrics.md"])
+@pytest.mark.parametrize("file", ["reference/metrics.md", translated("es/reference/metrics.md")])
 def test_documented_metrics_match_exported_metrics(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) == metric_names(site.request("/metrics").text)

@@ -159,7 +159,13 @@ def test_it_fits_the_window(site, browser, width, language, scheme):
     browser.open(site.url, width, language, scheme)
     if directory := os.environ.get("SCREENSHOTS"):
         browser.screenshot(f"{directory}/page-{width}.png")
-    assert browser.each("#week h2") == [{"en": "Last 7 days", "es": "Últimos 7 días"}[language]]
+    assert browser.evaluate("document.documentElement.lang") == language
     site.answers = replace_strings(site.answers, "w" * 100)
     browser.open(site.url, width, language, scheme)
     assert browser.evaluate("document.documentElement.scrollWidth") <= width
+
+
+@pytest.mark.translation
+def test_the_page_is_translated(site, browser):
+    browser.open(site.url, language="es")
+    assert browser.each("#week h2") == ["Últimos 7 días"]
