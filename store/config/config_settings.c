@@ -339,7 +339,7 @@ static bool set_test_networks(struct parser *p)
 
 enum repetition { ONCE, REPEATABLE };
 
-/* To add a setting, add an entry here, a setter above and a paragraph in meshd.conf(5). */
+/* To add a setting, see doc/dev/extending.md. */
 static const struct setting {
 	const char *name;
 	bool (*set)(struct parser *p); /* called with 1 to max_values values, from fields[1] on */
