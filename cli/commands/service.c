@@ -73,6 +73,9 @@ static bool restart(const struct unit *unit)
 	if (unit->needs_enabling &&
 	        !run_program((const char *[]){"systemctl", "enable", "--quiet", unit->name, NULL}, NULL))
 		return false;
+	/* tincd must not start twice in one second (see tinc-sandbox.conf), even without our drop-in. */
+	if (strncmp(unit->name, "tinc@", strlen("tinc@")) == 0)
+		sleep(1);
 	return run_program((const char *[]){"systemctl", "restart", unit->name, NULL}, NULL);
 }
 

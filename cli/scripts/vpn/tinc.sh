@@ -87,7 +87,6 @@ check_peer() {
 	:
 }
 
-# Never restart: if tinc 1.0 starts twice in one second, its peers discard its messages as old.
 reload_tinc() {
 	systemctl try-reload-or-restart "$vpn_unit" 2>/dev/null || tincd -n "$net" -kHUP 2>/dev/null || :
 }

@@ -75,17 +75,11 @@ def test_lookup_tables_missing_after_restore(community, operator):
 
 
 @pytest.mark.remedy("vpn_down")
-def test_unmanaged_vpn_down(community, luz, operator):
-    def start_vpn(_):
-        luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}")
-        # A stale status would advise a restart, and peers ignore a tincd that starts twice in one second.
-        wait_until(
-            "meshd notices the VPN",
-            lambda: all(finding["code"] != "vpn_down" for finding in community.findings("luz")),
-        )
-
+def test_unmanaged_vpn_down(luz, operator):
     luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
-    operator.add_manual_step("vpn_down", start_vpn)
+    operator.add_manual_step(
+        "vpn_down", lambda _: luz.sh(f"mv /etc/tinc/other {TINC}; systemctl start tinc@{NET}")
+    )
     operator.repair("luz")
 
 
