@@ -10,7 +10,6 @@
 #include <sodium.h>
 
 #include "proto/membership/grace_period.h"
-#include "proto/membership/relay_selection.h"
 #include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 
@@ -91,8 +90,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		}
 	} else if (has_prefix(name, PERSIST_TENURE)) {
 		grace_period_restore(&core->members, value);
-	} else if (has_prefix(name, PERSIST_RELAY_DOWNTIME)) {
-		relays_restore_downtime(&core->members, value);
+	} else if (has_prefix(name, "relay-absence ")) {
+		context_persist(&core->ctx, name, bytes_of(NULL, 0)); /* only version 2.0 used it */
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
 	} else if (has_prefix(name, PERSIST_FRIEND_REMOVAL)) {

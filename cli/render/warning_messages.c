@@ -716,10 +716,6 @@ const struct message_template warning_templates[] = {
                 .impact = N_("It will be restored automatically once a test message arrives."),
                 .remedy = N_("On {member}, run:\n"
                              "  {remote}meshctl status"),
-                .removal_remedy = N_("On {member}, run:\n"
-                                     "  {remote}meshctl status\n"
-                                     "If that relay is gone for good, run:\n"
-                                     "  meshctl friend deny {handle}"),
                 .self_remedy = local_relay_remedy,
         },
         {
@@ -727,12 +723,6 @@ const struct message_template warning_templates[] = {
                 .detail = "mta_down",
                 .text = N_("Your relay {member} was withdrawn from DNS. It reports a problem on port 25 and "
                            "will be restored automatically once that is fixed."),
-        },
-        {
-                .code = "relay_withdrawn",
-                .detail = "absent",
-                .text = N_("{member} has been unreachable for more than two days and was withdrawn from DNS. "
-                           "It will relay for you again when it reconnects."),
         },
         {
                 .code = "messages_on_hold",

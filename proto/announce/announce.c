@@ -14,11 +14,7 @@ enum {
 	BEACON_PER_MEMBER_MS = 7000,
 	BEACON_INTERVAL_MIN_MS = 2000,
 	MTA_PROBE_WAIT_MS = 5000,
-	/*
-	 * The card can change without any input: the weekly relay sample is redrawn, or a silent relay times
-	 * out.
-	 */
-	CARD_CHECK_INTERVAL_MS = 60000,
+	CARD_CHECK_INTERVAL_MS = 60000, /* retries a card that could not be published */
 	/*
 	 * Two servers that share a key keep superseding each other's beacons. This window must exceed the gap
 	 * between two such conflicts: the slowest rate limit (60 s, SPEC 7.3) plus transit time.
@@ -193,9 +189,7 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 	const struct member *self = members->self;
 	uint64_t generation = members->generation + inputs->mta->generation + ctx->settings_generation;
 	bool is_superseded = !member_has_card(self) || self->card.seq < inputs->peer_card_seq;
-	bool has_relay_returned = announce->long_offline_relays > 0 &&
-	                          relays_count_long_offline(members, ctx) < announce->long_offline_relays;
-	bool may_differ = has_relay_returned || announce->inputs_generation != generation ||
+	bool may_differ = announce->inputs_generation != generation ||
 	                  self->card.is_ipv4_only != inputs->is_ipv4_only ||
 	                  exclusions_changed(inputs, &self->card) ||
 	                  !bytes_equal(self->card.serves, inputs->serves);
@@ -208,8 +202,6 @@ static void update_card(struct announce *announce, struct context *ctx, struct m
 		return;
 	announce->inputs_generation = generation;
 	announce->card_check_ms = ctx->now.mono_ms + CARD_CHECK_INTERVAL_MS;
-	announce->long_offline_relays = relays_count_long_offline(members, ctx);
-	relays_persist_downtimes(members, ctx);
 
 	draft_init(&draft, ctx, members, inputs);
 	if (!draft.card.relays)

@@ -17,14 +17,13 @@
 
 /* Zero-initialize before use. Times are monotonic; 0 means never. */
 struct announce {
-	uint64_t inputs_generation;   /* sum of the inputs' generations when the card was last checked */
-	int64_t card_check_ms;        /* when to recheck the card even if no input changes */
-	unsigned long_offline_relays; /* relays_count_long_offline() when the card was last checked */
-	int64_t beacon_ms;            /* when our last beacon was signed */
-	uint64_t beacon_seq;          /* seq of that beacon */
-	unsigned conflicts;           /* consecutive beacons with our key that we had not signed */
-	int64_t conflict_ms;          /* when the latest such beacon was noticed */
-	int64_t relaying_since_ms;    /* when our card started offering relay service */
+	uint64_t inputs_generation; /* sum of the inputs' generations when the card was last checked */
+	int64_t card_check_ms;      /* when to recheck the card even if no input changes */
+	int64_t beacon_ms;          /* when our last beacon was signed */
+	uint64_t beacon_seq;        /* seq of that beacon */
+	unsigned conflicts;         /* consecutive beacons with our key that we had not signed */
+	int64_t conflict_ms;        /* when the latest such beacon was noticed */
+	int64_t relaying_since_ms;  /* when our card started offering relay service */
 };
 
 /* Document content that does not come from the settings. Pointers are borrowed; lists are sorted (card.h). */

@@ -62,7 +62,9 @@ static struct finding check_answer(const struct context *ctx, const struct healt
 			finding.address = server->own_addresses[i];
 			return finding;
 		}
-		has_fallback_address |= relay == NULL || !health_is_served_by(inputs, relay);
+		has_fallback_address |=
+		        relay == NULL || (!health_is_served_by(inputs, relay) &&
+		                                 member_excludes_relay(inputs->members->self, relay));
 	}
 	for (unsigned i = 0; i < serving_count; i++)
 		missing += !name_server_returns(server, &serving[i].relay->public[FAMILY_IPV4]);

@@ -2,25 +2,6 @@
 #include "proto/health/canary_warnings.h"
 
 #include "proto/health/relay_health.h"
-#include "proto/membership/relay_selection.h"
-
-/* Keeps warning about a dead relay even after our card has stopped selecting it. */
-static void check_long_offline_relays(struct warning_scan *scan)
-{
-	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
-		const struct member *friend = scan_friend_at(scan, i);
-		struct finding *finding;
-
-		if (friend == NULL || !relay_is_long_offline(scan->ctx, friend) ||
-		        member_selects(scan->inputs->members->self, friend))
-			continue;
-		if (domain_auditor_lists(scan->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]))
-			continue; /* still in a static MX; the domain's diagnosis reports it */
-		finding = warning_add(scan, FINDING_RELAY_WITHDRAWN, friend->key, NULL);
-		finding->detail = "absent";
-		finding->is_removable = true;
-	}
-}
 
 /*
  * Warns if a relay cannot be probed and external mail has stopped arriving through it. The domain's diagnosis
@@ -54,7 +35,4 @@ void canary_warnings_add(struct warning_scan *scan)
 			warning_put(
 			        scan, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
 	}
-	/* If no relay is left or no friend is connected, each domain's diagnosis reports that. */
-	if (relay_count > 0 && health_connected_count(inputs) > 0 && scan->settings->domain_count > 0)
-		check_long_offline_relays(scan);
 }

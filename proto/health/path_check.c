@@ -83,7 +83,7 @@ static struct finding diagnose_dials(const struct settings *settings, const stru
 	return plain_finding(FINDING_NONE);
 }
 
-/* Explains why no friend is selected as a relay: a candidate is offline or not allowed, or there is none. */
+/* Explains why no friend is selected as a relay: a candidate is not allowed, or there is none. */
 static struct finding diagnose_offers(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -91,8 +91,6 @@ static struct finding diagnose_offers(const struct path *path)
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct member *member = members_find(path->inputs->members, settings->friends[i].key);
 
-		if (member != NULL && relay_is_long_offline(path->ctx, member))
-			return not_connected(path->inputs->peers, member->key);
 		if (!settings->friends[i].is_allowed && member != NULL && relay_is_offered(path->ctx, member))
 			return finding_make(FINDING_RELAY_NOT_ALLOWED, member->key, NULL);
 	}
@@ -127,8 +125,6 @@ static bool is_own_sole_relay(const struct path *path)
 
 		if (friend == NULL || !member_has_card(friend))
 			continue;
-		if (relay_is_long_offline(path->ctx, friend) && health_connected_count(path->inputs) > 0)
-			continue; /* a dead, deselected relay only causes a warning */
 		if (settings->friends[i].is_allowed && relay_is_offered(path->ctx, friend))
 			return false;
 		knows_a_friend = true;
@@ -376,8 +372,8 @@ static struct finding diagnose_home(const struct path *path)
 {
 	struct finding diagnosis = finding_pending("relays", NULL); /* if no relay is online */
 
-	if (is_own_sole_relay(path))
-		return plain_finding(FINDING_NONE); /* STAGE_MTA covers the local relay */
+	if (member_selects(path->inputs->members->self, path->inputs->members->self))
+		diagnosis = plain_finding(FINDING_NONE); /* STAGE_MTA covers the local relay */
 	for (unsigned i = 0; i < path->relay_count; i++) {
 		const struct member *relay = path->relays[i];
 		struct reason reason;

@@ -119,8 +119,6 @@ void members_prune(struct members *members, struct context *ctx)
 		}
 		if (member_has_card(member))
 			member_persist_card(ctx, member, bytes_of(NULL, 0));
-		if (member->stored_downtime_h != 0)
-			member_persist_downtime(ctx, member, bytes_of(NULL, 0));
 		members->card_bytes -= member->card_raw.length;
 		member_destroy(member);
 	}
@@ -133,14 +131,6 @@ void member_persist_card(struct context *ctx, const struct member *member, struc
 
 	snprintf(name, sizeof name, "card %s", key_text(member->key).text);
 	context_persist(ctx, name, card);
-}
-
-void member_persist_downtime(struct context *ctx, const struct member *member, struct bytes record)
-{
-	char name[sizeof PERSIST_RELAY_DOWNTIME + KEY_TEXT_LENGTH];
-
-	snprintf(name, sizeof name, PERSIST_RELAY_DOWNTIME "%s", key_text(member->key).text);
-	context_persist(ctx, name, record);
 }
 
 bool member_is_alive(const struct member *member, int64_t now_ms)

@@ -24,8 +24,6 @@ enum {
 	ALIVE_MS = 5 * 60 * 1000,  /* a member counts as alive this long after it was last seen (SPEC 7.4) */
 };
 
-#define PERSIST_RELAY_DOWNTIME "relay-absence "
-
 enum family { FAMILY_IPV4, FAMILY_IPV6, FAMILIES };
 
 /* A signed document in wire format. */
@@ -80,10 +78,6 @@ struct member {
 	int64_t beacon_ms;    /* monotonic signing time, from the reported age; may be negative */
 	struct document_limit beacon_limit;
 	int64_t last_seen_ms; /* when its latest beacon or message was seen (monotonic), or 0 */
-
-	/* Set by relay_selection.c */
-	int64_t earlier_downtime_ms; /* how long it had been silent when meshd last stopped */
-	unsigned stored_downtime_h;  /* hours of downtime recorded in the state DB, or 0 */
 };
 
 struct members {
@@ -130,9 +124,6 @@ void members_prune(struct members *members, struct context *ctx);
 
 /* Persists the member's card. An empty `card` deletes the record. */
 void member_persist_card(struct context *ctx, const struct member *member, struct bytes card);
-
-/* Persists how long `member` has been offline (relay_selection.h). An empty `record` deletes it. */
-void member_persist_downtime(struct context *ctx, const struct member *member, struct bytes record);
 
 /* Returns a view of the document's bytes, valid until the document is replaced. */
 static inline struct bytes raw_document_bytes(const struct raw_document *document)

@@ -15,8 +15,9 @@ const char *const relay_condition_names[RELAY_CONDITIONS] = {
 
 static enum relay_condition classify_relay(const struct relay_evidence *relay)
 {
+	/* Without a session, the card in which the relay agrees to serve us may be withheld. */
 	if (!relay->is_serving)
-		return RELAY_CONDITION_NOT_SERVING;
+		return relay->has_no_session ? RELAY_CONDITION_NO_SESSION : RELAY_CONDITION_NOT_SERVING;
 	if (relay->is_draining)
 		return RELAY_CONDITION_DRAINING;
 	if (relay->has_no_session)

@@ -3,7 +3,8 @@
  * Decides which of our relays our card excludes from DNS, and why (SPEC 11.6).
  *
  * All evidence is first-hand: our session with the relay, its card and beacon, and the canaries we sent. One
- * friend therefore cannot make another look broken. Each publisher decides separately whether a relay is
+ * friend therefore cannot make another look broken by lying. It may be able to cut the link, so a silent
+ * relay always counts toward the fail-open rule. Each publisher decides separately whether a relay is
  * reachable from the Internet.
  *
  * A relay counts as failing until its first canary arrives. However, adding a relay must not trigger the
@@ -21,7 +22,7 @@
 
 /* If several conditions apply, the first wins. All values after RELAY_CONDITION_GOOD count as failing. */
 enum relay_condition {
-	RELAY_CONDITION_NOT_SERVING, /* selected, but has not agreed to relay for us yet */
+	RELAY_CONDITION_NOT_SERVING, /* connected, but has not agreed to relay for us yet */
 	RELAY_CONDITION_GOOD,        /* a canary arrived, or none can because no MX points to us */
 	RELAY_CONDITION_DRAINING,
 	RELAY_CONDITION_NO_SESSION,

@@ -6,8 +6,7 @@
 
 enum {
 	DEATH_MS = 2 * HOUR,
-	RESTART_INTERVAL_MS = 13 * HOUR + 10 * MINUTE, /* the fourth restart follows the deselection */
-	DESELECTED_MS = DEATH_MS + 50 * HOUR,          /* each restart forgets the current hour of absence */
+	RESTART_INTERVAL_MS = 13 * HOUR + 10 * MINUTE,
 };
 
 static bool selects(const struct node *home, const struct node *relay)
@@ -26,8 +25,9 @@ static void on_check(struct world *world, void *subject, uint64_t relay_index)
 	if (rule_fails(world, RULE_DEAD_RELAY_REPORTED, home->relay_alerts == 1))
 		violation(world, RULE_DEAD_RELAY_REPORTED, "%s got %u alerts and recovery notices about %s",
 		        home->name, home->relay_alerts, relay->name);
-	if (world->now_ms >= DESELECTED_MS && home->core != NULL && selects(home, relay))
-		violation(world, RULE_DEAD_RELAY_REPORTED, "%s still selects %s", home->name, relay->name);
+	if (home->core != NULL && !selects(home, relay))
+		violation(
+		        world, RULE_DEAD_RELAY_REPORTED, "%s no longer selects %s", home->name, relay->name);
 	schedule_in(world, HOUR, on_check, subject, relay_index);
 }
 

@@ -41,7 +41,7 @@ static const struct description rules[RULE_COUNT] = {
 	[RULE_DEPARTED_WITHDRAWN] = {"departed-withdrawn", "a relay is out of DNS 10 min after `leave`"},
 
 	[RULE_OWNER_ALERTED] = {"owner-alerted", "a reassigned address raises an alert within 30 min"},
-	[RULE_DEAD_RELAY_REPORTED] = {"dead-relay-reported", "a dead relay: one alert, then deselected"},
+	[RULE_DEAD_RELAY_REPORTED] = {"dead-relay-reported", "a dead relay: one alert, and still selected"},
 	[RULE_NO_FALSE_OK] = {"no-false-ok", "status reports failing or stuck mail within 15 min"},
 
 	[RULE_FORMER_NOT_QUEUED] = {"former-not-queued", "a relay accepts no mail for a former friend"},

@@ -23,7 +23,7 @@ class CanaryScore:
     """Canary results for one relay. Times are monotonic."""
 
     def __init__(self):
-        self.due = self.session_seen = time.monotonic()
+        self.due = time.monotonic()
         self.arrivals = 0
         self.tokens = []  # canaries sent since the last arrival
         self.failing_since = None  # even an accepted canary counts as failed until it arrives
@@ -46,6 +46,7 @@ class Home(Role):
         self.mailboxes, self.quarantine = settings.mailboxes, settings.directory / "quarantine"
         self._selected, self._admitted_until = set(), {}  # these and the next three use relay keys
         self._scores, self._unrouted, self._next_recipients = {}, {}, {}
+        self._session_seen = {}  # selected relay -> when it was last connected
         self._mx_hosts = {}  # domain -> MX host, if it points to us
         self.handlers = {
             messages.AcceptStatus: self._on_accept_status,
@@ -64,16 +65,17 @@ class Home(Role):
 
     def _fails(self, key, score):
         beacon = self._agent.beacon_of(key)
-        has_no_session = time.monotonic() - score.session_seen > NO_SESSION_SECONDS
-        return has_no_session or score.fails() or (beacon and (beacon.draining or not beacon.mail_up))
+        return score.fails() or (beacon and (beacon.draining or not beacon.mail_up))
 
     def _left_out(self):
         """SPEC 11.6."""
-        failing = {key for key, score in self._scores.items() if self._fails(key, score)}
+        oldest = time.monotonic() - NO_SESSION_SECONDS
+        no_session = {key for key, seen in self._session_seen.items() if seen < oldest}
+        failing = no_session | {key for key, score in self._scores.items() if self._fails(key, score)}
         untested = {key for key, score in self._scores.items() if self._mx_hosts and not score.arrivals}
-        not_serving = self._selected - self._scores.keys()
+        not_serving = self._selected - self._scores.keys() - no_session
         for candidates in (failing | untested, failing):
-            if 2 * len(candidates) <= len(self._scores):
+            if 2 * len(candidates) <= len(self._selected - not_serving):
                 return not_serving | candidates
         return not_serving
 
@@ -86,12 +88,12 @@ class Home(Role):
         relays = sorted(offers, key=lambda card: card.key not in self._selected)[:RELAYS_MAX]
         self._selected = {card.key for card in relays}
         self._admitted_until.update(dict.fromkeys(self._selected, time.monotonic() + ADMITTED_SECONDS))
+        down = {key: seen for key, seen in self._session_seen.items() if key not in self._agent.peers.up}
+        self._session_seen = {key: down.get(key, time.monotonic()) for key in self._selected}
         serving = [card.key for card in relays if names.key16(self._agent.own.key) in card.serves]
         self._scores = {key: self._scores.get(key) or CanaryScore() for key in serving}
         for key, score in self._scores.items():
             self._list_recipients(key)
-            if key in self._agent.peers.up:
-                score.session_seen = time.monotonic()
             if time.monotonic() >= score.due and self._mx_hosts:
                 self._test(key, score)
 

@@ -321,14 +321,14 @@ static void allows_time_for_relay_to_report_recovery(void **state)
 
 /*
  * Each letter is a relay: Good, Draining, Unconnected, MTA down, Canaries fail, Waiting for a canary, Not
- * serving. "-" means withdrawn. SPEC 11.6
+ * serving, Silent and not known to serve. "-" means withdrawn. SPEC 11.6
  */
 static void withdraws_failing_relays_only_if_half_remain(void **state)
 {
 	static const char *const cases[][2] = {{"G", "G"}, {"C", "C"}, {"GC", "G-"}, {"DU", "DU"},
 	        {"GGM", "GG-"}, {"GUC", "GUC"}, {"GDGW", "G-G-"}, {"N", "-"}, {"GNNC", "G---"}, {"NC", "-C"},
 	        {"GNCC", "G-CC"}, {"W", "W"}, {"GW", "G-"}, {"GWW", "GWW"}, {"GCW", "G-W"}, {"WC", "W-"},
-	        {"WCC", "WCC"}};
+	        {"WCC", "WCC"}, {"GS", "G-"}, {"GSS", "GSS"}, {"GUS", "GUS"}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -339,9 +339,9 @@ static void withdraws_failing_relays_only_if_half_remain(void **state)
 		for (unsigned k = 0; k < count; k++) {
 			char letter = cases[i][0][k];
 
-			evidence[k] = (struct relay_evidence){.is_serving = letter != 'N',
+			evidence[k] = (struct relay_evidence){.is_serving = letter != 'N' && letter != 'S',
 			        .is_draining = letter == 'D',
-			        .has_no_session = letter == 'U',
+			        .has_no_session = letter == 'U' || letter == 'S',
 			        .is_mta_down = letter == 'M',
 			        .fails_canaries = letter == 'C',
 			        .awaits_canary = letter == 'W'};
@@ -436,7 +436,8 @@ static void dead_relay_stays_warning_while_local_relay_works(void **state)
 	cluster_run(300);
 	cluster.now.mono_ms += INT64_C(49) * 3600 * 1000;
 	cluster_run(300);
-	cluster_assert_finding(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN), "relay_withdrawn/absent");
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
+	assert_false(is_published(eva));
 	assert_int_equal(diagnosis(), FINDING_NONE);
 
 	eva->is_offline = false;

@@ -69,36 +69,32 @@ static void only_mutual_friends_are_selected(void **state)
 	assert_true(is_selected(&others[0]) && is_selected(&ana));
 }
 
-static void deselects_relay_after_two_days_offline(void **state)
+static void silent_relay_stays_selected(void **state)
 {
 	(void)state;
 	start();
-	ctx.now.mono_ms += INT64_C(2) * DAY_MS - 1;
-	assert_int_equal(select_relays(false), 2);
-	ctx.now.mono_ms++;
+	ctx.now.mono_ms += INT64_C(365) * DAY_MS;
 	person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
-	assert_int_equal(select_relays(false), 1);
-	assert_true(is_selected(&others[1]));
+	assert_int_equal(select_relays(false), 2);
 }
 
-static void another_sample_is_drawn_each_week(void **state)
+static void sample_does_not_change_with_time(void **state)
 {
-	unsigned weeks[OTHERS] = {0};
+	uint8_t first[sizeof selected];
 
 	(void)state;
 	for (unsigned i = 2; i < OTHERS; i++)
 		persons_befriend(&ana, &others[i]);
 	start();
+	assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
+	memcpy(first, selected, sizeof first);
 	for (unsigned week = 0; week < 30; week++) {
-		assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
-		for (unsigned i = 0; i < OTHERS; i++)
-			weeks[i] += is_selected(&others[i]);
 		ctx.now.wall_ms += INT64_C(7) * DAY_MS;
+		select_relays(false);
+		assert_memory_equal(selected, first, sizeof first);
 	}
-	for (unsigned i = 0; i < OTHERS; i++)
-		assert_in_range(weeks[i], 15, 29);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(deselects_relay_after_two_days_offline),
-        CASE(another_sample_is_drawn_each_week))
+UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(silent_relay_stays_selected),
+        CASE(sample_does_not_change_with_time))
