@@ -72,6 +72,13 @@ enum exit_status vpn_confine(const struct cli *cli, const char *net)
 	return script_run(cli, NULL, "vpn/confine-tinc.sh", (const char *const[]){net, NULL});
 }
 
+enum exit_status vpn_update_firewall(const struct cli *cli, const struct config *config)
+{
+	if (!is_managed(cli))
+		return EXIT_OK;
+	return script_run(cli, config, "vpn.sh", (const char *const[]){"firewall", NULL});
+}
+
 static void add_address(struct vpn_hosts *hosts, const struct address *address)
 {
 	if (address->length > 0)

@@ -31,6 +31,10 @@ enum exit_status vpn_install(const struct cli *cli, const struct config *config,
 /* Prepares a restored tinc network to run without root. Does nothing unless `init` created it. */
 enum exit_status vpn_confine(const struct cli *cli, const char *net);
 
+/* Adapts the managed VPN's firewall, if any, to this machine. A relay's backup has one that admits port 25.
+ */
+enum exit_status vpn_update_firewall(const struct cli *cli, const struct config *config);
+
 /* Prints this server's key line (SPEC 3.5), including HOSTS and VPN_KEY if the VPN is managed. */
 void vpn_print_key_line(const struct cli *cli, const struct config *config, const uint8_t key[KEY_SIZE]);
 

@@ -323,6 +323,8 @@ static enum exit_status install_member(const struct cli *cli, const struct backu
 		        _("nothing was restored"));
 	for (unsigned i = 0; i < count; i++)
 		nftw(entries[i].target.text, report_broken_link, OPEN_DIRECTORIES_MAX, FTW_PHYS);
+	if (cli->paths.prefix[0] == '\0' && vpn_update_firewall(cli, &backup->config) != EXIT_OK)
+		return fail("meshctl doctor", _("the files were restored, but %s did not start"), "meshd");
 	if (cli->paths.prefix[0] == '\0' && vpn_config_kind(copy) == VPN_TINC)
 		is_running = vpn_confine(cli, copy->net) == EXIT_OK;
 	for (unsigned i = 0; i < LOCATION_COUNT && cli->paths.prefix[0] == '\0'; i++) {

@@ -415,6 +415,11 @@ keep_relay_log_in_memory() {
 	rm -f /var/log/journal/*.meshd-relay/*
 }
 
+# relay_is_set_up: succeeds between `setup relay` and `undo relay` on this machine.
+relay_is_set_up() {
+	has_line "$journal_dir/relay" "instance$tab$net"
+}
+
 # relay_pid: prints the last known PID of the relay's master process.
 relay_pid() {
 	! read -r last_pid 2>/dev/null <"$relay_queue/pid/master.pid" || echo "$last_pid"

@@ -75,7 +75,7 @@ load_firewall() {
 		table inet meshd_$tunnel {
 			chain input {
 				type filter hook input priority filter; policy accept;
-				iifname "$tunnel" tcp dport $ingress_port accept
+				iifname "$tunnel" ip6 daddr $vpn_address tcp dport $ingress_port accept
 				iifname "$tunnel" icmpv6 type { echo-reply, packet-too-big } accept
 				iifname "$tunnel" drop
 			}

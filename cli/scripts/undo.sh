@@ -198,6 +198,7 @@ revert_part() {
 			info "Could not restart %s. Restart it manually." "$service"
 	done
 	rm "$journal_dir/$1"
+	[ "$1" != relay ] || [ -z "${vpn:-}" ] || sh "$share/vpn.sh" firewall
 	info "%s: restored the previous settings." "$(part_name "$1")"
 }
 

@@ -9,6 +9,7 @@
 #	vpn.sh check-peer PEER KEY		fails if add-peer would break another link
 #	vpn.sh add-peer PEER KEY HOST...
 #	vpn.sh remove-peer PEER
+#	vpn.sh firewall				updates the firewall
 #	vpn.sh follow				reads one "PEER HOST..." line per disconnected friend
 #
 # vpn/KIND.sh implements these commands, plus `destroy` and `check_requirements`. It keeps one file per peer
@@ -134,10 +135,11 @@ remove-peer)
 		To reconnect, exchange key lines with a friend who has a public address and run:
 		  meshctl friend add"
 	;;
+firewall) update_firewall ;;
 follow)
+	update_firewall || : # after an upgrade, or if the rules were flushed
 	ensure_vpn_address
 	[ -n "$(ip -o address show to "$vpn_address")" ] || exit 0 # the VPN is stopped
-	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" # in case the rules were flushed
 	with_lock follow
 	;;
 esac

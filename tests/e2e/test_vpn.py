@@ -11,7 +11,7 @@ import socket
 
 import pytest
 
-from tests.support.community import UNITS, Community
+from tests.support.community import INGRESS, UNITS, Community
 from tests.support.remedy import fix_commands
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -216,6 +216,7 @@ class Scenario:
 
     def test_a_relay_keeps_the_vpn_until_undo(self, community):
         community.setup_relay("rosa")
+        assert "25, 2587" in community["rosa"].sh("nft list ruleset")
         community.run("rosa", "meshctl leave")
         assert self.is_running(community["rosa"])
         community.run("rosa", "meshctl undo")
@@ -230,9 +231,7 @@ class Scenario:
     def test_the_firewall_follows_the_ingress_port(self, community):
         luz = community["luz"]
         community.configure("luz", "ingress_port", 2526)
-        assert "meshctl setup vpn" in luz.sh("meshctl doctor", check=False)
-        luz.sh("meshctl setup vpn --yes")
-        assert "2526" in luz.sh("nft list ruleset")
+        wait_until("the new port is open", lambda: "2526" in luz.sh("nft list ruleset"))
         wait_until_linked(community, "ana", "luz")
 
 
@@ -266,3 +265,15 @@ class TestWireGuard(Scenario):
         output = community["luz"].sh(f"meshctl friend add '{' '.join(line)}'", check=False)
         assert "another server's WireGuard key" in output
         wait_until_linked(community, "ana", "luz")
+
+    def test_our_ports_are_open_only_at_the_vpn_address(self, community):
+        """SPEC 3.6. ana's VPN is told to route another of luz's addresses."""
+        ana, luz, other = community["ana"], community["luz"], "fd00:99::1"
+        luz.sh(f"ip address add {other}/128 dev lo; systemctl stop {INGRESS}")
+        ana.sh(f"ip route add {other} dev {NET}")
+        peer = luz.read(f"/etc/meshd/{NET}/wireguard.pub").strip()
+        ana.sh(f"wg set {NET} peer {peer} allowed-ips {vpn_address(luz)},{other}")
+        with listen(luz, 22), listen(luz, 2526):
+            wait_until("luz's own rule admits port 22", lambda: can_connect(ana, other, 22))
+            assert not can_connect(ana, other, 2526)
+        luz.sh(f"systemctl start {INGRESS}")

@@ -122,7 +122,7 @@ def restore(c, name, package):
 def upgrade(c, name, package):
     """Upgrades a member, checking that all services restart and the operator's files are unchanged."""
     machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
-    ours = "-name '*.lock'"
+    ours = "-name '*.lock' -o -name host-up -o -name firewall.nft"
     list_files = f"cd /etc; find meshd/{NET} postfix tinc {ours} -o -type f -exec sha256sum {{}} +"
     list_starts = f"systemctl show --value -p InvocationID {units}"
     files, starts = machine.sh(list_files), machine.sh(list_starts).split()
@@ -131,6 +131,8 @@ def upgrade(c, name, package):
     assert not set(starts) & set(machine.sh(list_starts).split())
     assert set(machine.sh(list_files).splitlines()) == set(files.splitlines())
     wait_until("tincd is unprivileged", lambda: machine.sh("pgrep -u meshd-tinc -x tincd"))
+    wait_until("the VPN's firewall is updated", lambda: 'comment "meshd"' in machine.sh("nft list ruleset"))
+    assert ("2587" in machine.sh("nft list ruleset")) == (name in RELAYS)
 
 
 def queue_at(c, traffic, relay):

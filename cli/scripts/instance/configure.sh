@@ -358,7 +358,7 @@ keep_relay_log_on_disk() {
 
 # --- Main ---
 
-has_line "$journal_dir/relay" "instance$tab$net" || exit 0
+relay_is_set_up || exit 0
 [ -n "$host" ] || die "Cannot read %s/key." "$etc"
 # Prevent concurrent runs. The file is private to root, since anyone who can open it can lock it.
 [ -e "$lock" ] || (umask 077 && : >>"$lock")

@@ -13,6 +13,8 @@ part=relay
 . "$share/setup/server-tests.sh"
 . "$share/instance/ports.sh"
 . "$share/setup/ports.sh"
+# shellcheck source=cli/scripts/vpn/firewall.sh
+. "$share/vpn/firewall.sh"
 
 PORT_IS_CLOSED=3 # exit status of main: the relay is running, but mail cannot get through
 IMAGE_MANUAL=$datadir/doc/meshd/doc/how-to/container.md
@@ -365,10 +367,6 @@ wait_for_greeting() {
 	done
 }
 
-relay_is_set_up() {
-	has_line "$journal_dir/$part" "instance$tab$net"
-}
-
 start_relay() {
 	if relay_is_running && relay_is_set_up; then
 		[ "$check" = yes ] || meshctl --net "$net" relay-config
@@ -377,6 +375,7 @@ start_relay() {
 	plan_change "Start the relay, a separate Postfix instance on port 25 that accepts and queues \
 		friends' mail." || return 0
 	relay_is_set_up || journal instance "$net"
+	update_firewall || : # before friends test the relay; a failure must not keep port 25 closed
 	meshctl --net "$net" relay-config
 	has_systemd || die "Without systemd, you must start the relay yourself; see meshd(8).
 		Then run this command again."

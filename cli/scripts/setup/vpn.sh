@@ -12,9 +12,7 @@ if [ -n "$vpn" ]; then
 	if ! firewall_is_current &&
 		plan_change "Update the VPN firewall, which lets friends reach only meshd and the \
 			mail ports."; then
-		rules=$(firewall_rules)
-		write_lines "$vpn_directory/firewall.nft" "$rules"
-		nft -f "$vpn_directory/firewall.nft"
+		update_firewall
 	fi
 	if [ "$vpn" = tinc ] && tinc_needs_sandbox &&
 		plan_change "Install %s to run tincd in a sandbox, without root privileges." \

@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# The managed VPN's firewall, used by vpn.sh and setup/vpn.sh. Friends can reach only meshd and the mail
-# ports, and nothing behind this machine. As a separate table, it can only restrict what the operator's
-# firewall allows.
+# The managed VPN's firewall. Friends can reach only our own services, and nothing behind this machine. As a
+# separate table, it can only restrict what the operator's firewall allows.
 : || . "$share/variables.sh" # for shellcheck
 
 firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 
-# firewall_rules: prints the input for `nft -f`. Loading it again replaces the table. Any edit to this text,
-# even the comment, makes doctor report existing installations as out of date.
+# firewall_rules: prints the input for `nft -f`. Loading it again replaces the table.
+#
+# Unless our relay is set up, port 25 belongs to the operator's mail server, which may trust VPN addresses.
+# "relay yes" does not prove that it is, because a backup restores the setting without the relay.
 firewall_rules() {
-	ports="25, $port, $ingress_port"
+	relay_rule='# Ports 25 and 2587 are open only on a relay.'
+	! relay_is_set_up || relay_rule="ip6 daddr $vpn_address tcp dport { 25, 2587 } accept comment \"relay\""
 	cat <<END
 # Written by meshctl. Open more ports to your friends in firewall-local.nft.
 table inet $firewall_table
@@ -27,8 +29,9 @@ table inet $firewall_table {
 	}
 	chain from_vpn {
 		ct state established,related accept
-		icmpv6 type echo-request accept
-		tcp dport { $ports, 2587 } accept
+		ip6 daddr $vpn_address icmpv6 type echo-request accept
+		ip6 daddr $vpn_address tcp dport { $port, $ingress_port } accept comment "meshd"
+		$relay_rule
 		include "$vpn_directory/firewall-local.nft"
 		drop
 	}
@@ -43,11 +46,33 @@ write_firewall() {
 		>"$1/firewall-local.nft"
 }
 
+# firewall_is_loaded: succeeds if the kernel has the table for this machine's role. Restoring a saved ruleset
+# can bring back an older one.
 firewall_is_loaded() {
-	nft list table inet "$firewall_table" >/dev/null 2>&1
+	loaded_rules=$(nft list table inet "$firewall_table" 2>/dev/null) || return
+	case $loaded_rules in
+	*'comment "relay"'*) relay_is_set_up ;;
+	*'comment "meshd"'*) ! relay_is_set_up ;;
+	*) false ;;
+	esac
 }
 
-# firewall_is_current: succeeds if the file matches meshd.conf and the table is loaded.
-firewall_is_current() {
-	firewall_rules | cmp -s - "$vpn_directory/firewall.nft" && firewall_is_loaded
+tunnel_exists() {
+	ip link show dev "$vpn_interface" >/dev/null 2>&1
 }
+
+# firewall_is_current: succeeds if the file is up to date, and is loaded unless the VPN is stopped.
+firewall_is_current() {
+	firewall_rules | cmp -s - "$vpn_directory/firewall.nft" && { firewall_is_loaded || ! tunnel_exists; }
+}
+
+# update_firewall: makes the firewall current, if the VPN is managed. The lock keeps the VPN monitor from
+# overwriting setup's rules with older ones. Loading comes first, so that it works on a full disk.
+update_firewall() (
+	[ -n "$vpn" ] && ! firewall_is_current || exit 0
+	umask 077
+	exec 9>>"$vpn_directory/.firewall.lock"
+	flock 9 && rules=$(firewall_rules) || exit
+	! tunnel_exists || printf '%s\n' "$rules" | nft -f - || exit
+	write_lines "$vpn_directory/firewall.nft" "$rules"
+)

@@ -53,6 +53,6 @@ ensure_vpn_address() {
 	[ -n "$(ip -o link show dev "$vpn_interface" up 2>/dev/null)" ] || return 0
 	ensure_loopback_ipv6
 	[ -z "$(ip -o address show to "$vpn_address")" ] || return 0
-	firewall_is_loaded || nft -f "$vpn_directory/firewall.nft" || return # the firewall must come first
+	update_firewall || firewall_is_loaded || return # the firewall must come first
 	sh -c "$(address_command "$vpn_interface")"
 }
