@@ -27,7 +27,7 @@ install_programs() {
 }
 
 # write_hooks DIRECTORY: writes the scripts that tinc runs. Only tinc-up runs as root, so the service
-# runs tinc-down again after tincd has exited.
+# runs tinc-down again after tincd has exited. host-up also runs for any node that a friend invents.
 write_hooks() {
 	cat >"$1/tinc-up" <<-END
 		#!/bin/sh
@@ -44,7 +44,7 @@ write_hooks() {
 		#!/bin/sh
 		umask 022
 		mkdir -p $run/seen
-		echo "\$REMOTEADDRESS" >"$run/seen/\$NODE"
+		[ ! -e "$tinc/hosts/\$NODE" ] || echo "\$REMOTEADDRESS" >"$run/seen/\$NODE"
 	END
 	cat >"$1/host-down" <<-END
 		#!/bin/sh
