@@ -85,6 +85,11 @@ const struct message_template fact_templates[] = {
                 .remedy = "{steps}",
         },
         {
+                .code = "vpn_trusted",
+                .headline = N_("your mail server trusts the VPN"),
+                .text = "{note}",
+        },
+        {
                 .code = "spf_mx",
                 .headline = N_("SPF for {domain} is missing your mail server"),
                 .text = N_("The SPF record for {domain} relies on \"mx\". Without your old MX record, that "

@@ -158,10 +158,27 @@ smtp_check() {
 #                "silent", "no-rule", "rewritten", "proxy", or "" for a direct connection)
 #   domains      for each domain, the result, code and reason for RCPT TO postmaster, sent from an external
 #                address ("stranger") and from this machine ("postmaster")
-#   open_relay   result, reason, the addresses that relay, and how many addresses did not reply
+#   open_relay   result, reason, the addresses that relay, how many addresses did not reply, and trusts_vpn:
+#                whether it relays only for clients on a VPN that the operator manages
 test_server() {
 	sh "$share/ingress-rules.sh" "$net" "$1" >/dev/null 2>&1 || : # a failure shows up as "no-rule"
 	meshd-ingress --net "$net" --helo "$(helo_name 2>/dev/null)" --test-server "$@"
+}
+
+# describe_vpn_trust PORT <REPORT: prints a note if test_server's report shows that the server trusts the VPN.
+describe_vpn_trust() {
+	[ "$(jq .open_relay.trusts_vpn)" = true ] || return 0
+	info "Your mail server trusts VPN addresses. Unless a firewall stops them, all machines on the VPN \
+		can send mail to any domain through port %s. If you don't want that, remove the VPN from \
+		the server's trusted networks (mynetworks in Postfix)." "$1"
+}
+
+# announce_vpn_trust PORT: tests the local mail server, if the VPN is the operator's and the ingress has run.
+announce_vpn_trust() {
+	[ -z "$vpn${MESHD_IN_DOCTOR:-}${MESHD_PLAN:-}" ] || return 0 # the plan has the note already
+	[ "$(id -u)" = 0 ] && [ -d "/run/meshd-ingress/$net" ] || return 0
+	trust_note=$(test_server "$1" 2>/dev/null | describe_vpn_trust "$1")
+	[ -z "$trust_note" ] || announce "%s" "$trust_note"
 }
 
 # lacks_zone POOL: succeeds unless the local name server returns an SOA record for POOL.

@@ -12,6 +12,29 @@ bool open_relay_is_exposed(const struct address *address)
 	       address_compare(address, &upstream_targets[upstream_family_of(address)]) != 0;
 }
 
+static bool is_friend_address(const struct settings *settings, const struct address *address)
+{
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		if (address_compare(&settings->friends[i].endpoint.address, address) == 0)
+			return true;
+	}
+	return false;
+}
+
+struct address open_relay_vpn_client(const struct settings *settings)
+{
+	struct address client = settings->vpn.address;
+	uint8_t *last = &client.bytes[client.length - 1], own = *last;
+
+	/* Flip low bits first to stay in a small subnet, but skip its network and broadcast addresses. */
+	for (unsigned flipped = 1; flipped <= UINT8_MAX; flipped++) {
+		*last = (uint8_t)(own ^ flipped);
+		if (*last % 8 != 0 && *last % 8 != 7 && !is_friend_address(settings, &client))
+			break;
+	}
+	return client;
+}
+
 enum open_relay_result open_relay_classify(const struct exchange_result *result)
 {
 	struct smtp_reply reply = {.code = 0};

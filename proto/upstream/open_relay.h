@@ -11,6 +11,7 @@
 #pragma once
 
 #include "proto/jobs/ingress_status.h"
+#include "proto/settings.h"
 #include "proto/upstream/upstream_addr.h"
 
 /*
@@ -31,6 +32,12 @@ enum open_relay_result {
 
 /* Returns true if other machines can connect to this local address. */
 bool open_relay_is_exposed(const struct address *address);
+
+/*
+ * Returns an address near our VPN address, for testing whether the server trusts the VPN. If possible, it is
+ * not a friend's, because a rejected test can get the address banned.
+ */
+struct address open_relay_vpn_client(const struct settings *settings);
 
 /* Interprets the reply to an external client's RCPT for a test recipient. */
 enum open_relay_result open_relay_classify(const struct exchange_result *result);

@@ -19,7 +19,7 @@ from tests.e2e.scenario import wait_for_pool
 from tests.support import container, smtp
 from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, Community
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, POOL, mailbox_messages
+from tests.support.world import EXTERNAL, NET, POOL, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
@@ -104,6 +104,17 @@ def community(build):
     container.start(community["rosa"], 25)
     community.config_before = ana.sh(POSTFIX_CONFIG)
     return community
+
+
+def test_setup_and_doctor_say_if_the_server_trusts_the_vpn(community):
+    ana, note = community["ana"], "trusts VPN addresses"
+    assert note not in ana.sh("meshctl setup home --dry-run")
+    ana.sh("cp /etc/postfix/main.cf /root; postconf -e 'mynetworks=127.0.0.1 10.66.0.0/24'; postfix reload")
+    ana.sh("meshctl domain add ana.example")
+    for command in "setup home --dry-run", "doctor", "setup relay --dry-run":
+        community.wait_for_output("ana", f"meshctl {command}", note)
+    assert "VPN addresses" not in ana.sh("meshctl status", check=False)
+    ana.sh(f": >/etc/meshd/{NET}/domains; cp /root/main.cf /etc/postfix; postfix reload")
 
 
 def test_setup_never_removes_another_mta(community):

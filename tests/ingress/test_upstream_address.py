@@ -113,6 +113,13 @@ def test_finds_server_bound_to_single_address(home, start, address):
     assert {seen.client for seen in probes if not seen.client.startswith("192.0.2.")} == {rig.LOOPBACK}
 
 
+def test_tries_relaying_from_an_unused_vpn_address(home, start):
+    server = start(rig.Server, PORT, f"::ffff:{rig.HOME_VPN}")
+    server.replies = {RELAYING: DENIED}
+    assert not report(home)["open_relay"]["trusts_vpn"]
+    assert [seen.client for seen in server.dialogues if seen.client.startswith("10.")] == ["10.66.0.5"]
+
+
 def test_no_check_passes_without_server(home):
     found = report(home, "luz.test")
     assert (found["ipv4"]["result"], found["ipv4"]["reason"]) == ("failed", "connection-refused")

@@ -40,6 +40,8 @@ static void probe_address(struct open_relay_check *test, bool is_without_dns)
 	        .server = test->address,
 	};
 
+	if (test->plan.vpn_client.length > 0)
+		request.client = test->plan.vpn_client;
 	test->is_without_dns = is_without_dns;
 	snprintf(request.plan.envelope.recipient, sizeof request.plan.envelope.recipient, "%s",
 	        is_without_dns ? OPEN_RELAY_RECIPIENT_WITHOUT_DNS : OPEN_RELAY_RECIPIENT);
@@ -53,6 +55,13 @@ static bool has_refused(const struct open_relay_check *test)
 	       proxy_refusals_count(test->plan.refusals, 0, &test->proxy) >= test->plan.refusals_max;
 }
 
+static bool is_planned(const struct open_relay_check *test, const struct address *address)
+{
+	if (test->plan.vpn_client.length > 0)
+		return address_compare(address, &test->ingress->settings->vpn.address) == 0;
+	return test->plan.families[upstream_family_of(address)] && open_relay_is_exposed(address);
+}
+
 static void probe_next(struct open_relay_check *test)
 {
 	while (test->next < test->networks.count) {
@@ -60,7 +69,7 @@ static void probe_next(struct open_relay_check *test)
 		        upstream_port(test->ingress->settings)};
 		enum upstream_family family = upstream_family_of(&server.address);
 
-		if (!test->plan.families[family] || !open_relay_is_exposed(&server.address))
+		if (!is_planned(test, &server.address))
 			continue;
 		test->address = server.address;
 		test->proxy = (struct proxy_refusal){.listener = socket_table_listener(&server),

@@ -10,6 +10,7 @@ struct open_relay_check_plan {
 	bool families[UPSTREAM_FAMILIES]; /* address families to test */
 	struct proxy_refusals *refusals;  /* borrowed and updated until the check completes */
 	unsigned refusals_max;            /* assume a proxy is safe after this many rejections */
+	struct address vpn_client;        /* if set, tests only our VPN address, from this address */
 };
 
 struct open_relay_check_result {

@@ -9,7 +9,9 @@
 #include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/open_relay_check.h"
 #include "agent/ingress/upstream/upstream.h"
+#include "proto/upstream/open_relay.h"
 #include "store/json_file.h"
+#include "store/vpn_config.h"
 
 /* Root's record of proxies that denied relaying. Allows two probes: one for setup and one for doctor. */
 #define REFUSALS_FILE "meshd-proxy-refusals.json"
@@ -69,6 +71,7 @@ static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool
 
 struct relaying {
 	bool is_server_up;
+	bool has_passed;
 	json_t *report;
 };
 
@@ -83,21 +86,48 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 
 	for (unsigned i = 0; i < result->relaying_count; i++)
 		json_array_append_new(addresses, json_string(address_text(&result->relaying[i]).text));
+	relaying->has_passed = has_run && !is_open;
 	relaying->report = json_pack("{s:s, s:o, s:i, s:s}", "result", result_word(has_run, !is_open),
 	        "addresses", addresses, "unanswered", (int)result->unanswered_count, "reason",
 	        reason_as_text(result->reason).text);
 }
 
+static void on_vpn_result(void *context, const struct open_relay_check_result *result)
+{
+	*(bool *)context = result->relaying_count > 0;
+}
+
+/*
+ * Returns true if the server relays for clients on a VPN that has no firewall of ours. A port proxy that has
+ * denied relaying is not asked again, since the server cannot tell its clients apart.
+ */
+static bool trusts_vpn(struct ingress *ingress, struct proxy_refusals *refusals)
+{
+	const struct open_relay_check_plan plan = {.refusals = refusals,
+	        .refusals_max = 1,
+	        .vpn_client = open_relay_vpn_client(ingress->settings)};
+	bool is_trusted = false;
+
+	if (vpn_config_kind(&ingress->paths) != VPN_UNMANAGED)
+		return false;
+	open_relay_check_start(ingress, &plan, on_vpn_result, &is_trusted);
+	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	return is_trusted;
+}
+
 static json_t *test_relaying(struct ingress *ingress)
 {
 	struct proxy_refusals refusals = {.count = 0};
-	struct open_relay_check_plan plan = {{true, true}, &refusals, REFUSALS_MAX};
+	struct open_relay_check_plan plan = {
+	        .families = {true, true}, .refusals = &refusals, .refusals_max = REFUSALS_MAX};
 	struct relaying relaying = {
 	        .is_server_up = upstream_addr_is_usable(&ingress->upstream_addrs[UPSTREAM_IPV4], true)};
 
 	(void)json_file_read_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals);
 	open_relay_check_start(ingress, &plan, on_relay_result, &relaying);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	json_object_set_new(relaying.report, "trusts_vpn",
+	        json_boolean(relaying.has_passed && trusts_vpn(ingress, &refusals)));
 	if (refusals.count > 0)
 		(void)json_file_write_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals, 0600);
 	return relaying.report;

@@ -21,7 +21,10 @@ run_check() {
 
 	server_port=$home_port
 	[ "$server_port" != 0 ] || server_port=25
-	report=$(test_server "$server_port" | jq -e .open_relay) || return
+	report=$(test_server "$server_port") || return
+	note=$(printf '%s\n' "$report" | describe_vpn_trust "$server_port")
+	[ -z "$note" ] || fact vpn_trusted note "$note"
+	report=$(printf '%s\n' "$report" | jq -e .open_relay) || return
 	case $(printf '%s\n' "$report" | jq -r .result) in
 	failed)
 		fact open_relay home_port "$server_port" \

@@ -91,6 +91,7 @@ if [ -n "$home_host" ]; then
 		Setup does not change that server's configuration." "$home_host" "$home_port"
 else
 	report_local_server "$home_port"
+	announce_vpn_trust "$home_port"
 fi
 report_recipient_list
 finish

@@ -453,6 +453,7 @@ main() {
 	require_preconditions
 	choose_home_port
 	find_mail_server
+	[ -z "$server_port" ] || announce_vpn_trust "$server_port"
 	is_new=yes
 	if [ -z "$server_port" ]; then
 		[ "$relay" = no ] || ! relay_is_running || is_new=no

@@ -23,6 +23,7 @@ if [ -n "$vpn" ]; then
 	exit
 fi
 
+[ -n "$home_host" ] || announce_vpn_trust $((home_port == 0 ? 25 : home_port))
 [ -e "$tinc/tinc.conf" ] || die "Nothing to set up: this machine has no tinc network named %s." "$net"
 
 # By default tinc's back-off grows to 15 minutes.
