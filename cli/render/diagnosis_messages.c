@@ -366,6 +366,28 @@ const struct message_template diagnosis_templates[] = {
                              "  meshctl friend add"),
         },
         {
+                .code = "relays_not_connected",
+                .headline = N_("at least half of your relays are not connected"),
+                .text = N_("Cannot connect to {count} of your relays. Any that are running will queue the "
+                           "mail they receive for you."),
+                .remedy = N_(
+                        "{if shared_vpn}On tinc and other shared VPNs, a friend who stays connected could be "
+                        "cutting these links to get more of your mail. Restarting your VPN restores them.\n"
+                        "{if shared_vpn}{if known_vpn}To restart it, run:\n"
+                        "{if shared_vpn}{if known_vpn}  meshctl service restart vpn\n"
+                        "Check that those relays are running. To see which they are, run:\n"
+                        "  meshctl members\n"
+                        "On each of them, run:\n"
+                        "  {remote}meshctl doctor\n"
+                        "If one has a new address, run this and paste its current key line:\n"
+                        "  meshctl friend add\n"
+                        "{if shared_vpn}If they are healthy but the links keep dropping, block the friend "
+                        "you suspect, then restart the VPN:\n"
+                        "{if shared_vpn}  meshctl block NAME\n"
+                        "Keep each relay unless its operator confirms that it is gone, or the remaining ones "
+                        "will get all your mail."),
+        },
+        {
                 .code = "relay_not_allowed",
                 .headline = N_("you have not allowed any friend to relay your mail"),
                 .text = N_("{member} is offering to relay for you and needs your permission. A relay can "

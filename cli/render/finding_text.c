@@ -220,6 +220,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	        json_boolean(field_equals(view, "mta", "postfix") || field_equals(view, "mta", "exim")));
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_external_vpn));
 	json_object_set_new(values, "if external_vpn", json_boolean(has_external_vpn));
+	json_object_set_new(values, "if shared_vpn", json_boolean(!field_equals(view, "vpn", "wireguard")));
 	json_object_set_new(values, "if no_address", json_boolean(field_equals(view, "public_address", "")));
 	json_object_set_new(values, "if auto_address",
 	        json_boolean(has_managed_vpn && !field_flag(view, "is_publishing")));

@@ -6,6 +6,7 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/lost_relays.h"
 #include "proto/health/mx_guard.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
@@ -22,6 +23,7 @@ struct path {
 	unsigned relay_count;
 	struct relay_health serving[CARD_SELECTED_MAX]; /* the selected relays that serve us */
 	unsigned serving_count;
+	struct lost_relays lost;
 	const char *domain;
 	const struct mx_status *mx; /* NULL: not monitored yet */
 	bool uses_no_pool;          /* see health_uses_no_pool() */
@@ -620,7 +622,8 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
-		struct finding finding = stage_checks[stage].diagnose(path);
+		struct finding finding =
+		        lost_relays_explain(&path->lost, path->inputs, stage_checks[stage].diagnose(path));
 		enum evidence_state state = finding_state(finding.code);
 
 		finding.found_in = stage;
@@ -766,6 +769,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);
 	path.serving_count = relay_health_list(ctx, inputs, path.serving);
+	path.lost = lost_relays_count(ctx, inputs);
 	answer_audit_run(&checks->audit, ctx, inputs, path.serving, path.serving_count);
 	for (unsigned i = 0; i < checks->count; i++) {
 		struct path_check *check = &checks->list[i];

@@ -137,11 +137,13 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	};
 	const struct relay_health *worst = NULL;
 	bool is_any_in_dns = false, is_any_verified = false;
+	unsigned broken_count = 0;
 	struct finding finding;
 
 	for (unsigned i = 0; i < count; i++) {
 		is_any_in_dns |= list[i].is_in_dns;
 		is_any_verified |= list[i].evidence.state == EVIDENCE_VERIFIED;
+		broken_count += list[i].evidence.state == EVIDENCE_BROKEN;
 		if (concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
 			worst = &list[i];
 	}
@@ -150,8 +152,8 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	if (concern_of(worst) == CONCERN_UNTESTABLE)
 		return relay_health_awaiting_mx();
 	finding = relay_health_finding(codes[concern_of(worst)], worst->relay->key, worst->failure);
-	/* Suggest removal only if another relay works; otherwise the problem is probably on our side. */
-	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_verified &&
+	/* If no relay works or several fail, the problem is probably on our side, or on the VPN. */
+	finding.is_removable = finding.code == FINDING_RELAY_FAILS && is_any_verified && broken_count == 1 &&
 	                       !member_is_self(worst->relay) && loses_mail(worst);
 	return finding;
 }

@@ -10,6 +10,7 @@
 #include "proto/health/expiry_warnings.h"
 #include "proto/health/friend_removal_warnings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/lost_relays.h"
 #include "proto/health/outbound.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/static_mx.h"
@@ -250,6 +251,15 @@ static void check_friends(struct warning_scan *scan)
 			warning_add(scan, FINDING_FRIEND_ADDRESS_CHANGED, friend->key, NULL)->address =
 			        friend->card.vpn.address;
 	}
+}
+
+static void check_lost_relays(struct warning_scan *scan)
+{
+	struct lost_relays lost = lost_relays_count(scan->ctx, scan->inputs);
+	struct finding finding = lost_relays_finding(&lost);
+
+	if (finding.code != FINDING_NONE)
+		warning_put(scan, finding);
 }
 
 /* --- Our mail at our relays --- */
@@ -556,6 +566,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_without_domains(&scan);
 	else
 		check_ingress(&scan);
+	check_lost_relays(&scan);
 	check_relay_mta(&scan);
 	check_certificates(&scan);
 	home_warnings_add(&scan);

@@ -26,6 +26,7 @@ static void add_target(struct dialer *updated, const struct dialer *dialer, cons
 		*target = *known;
 		return;
 	}
+	target->is_new = dialer->inputs_generation != 0;
 	/* New targets start out as connected, so that friends don't look dead right after we restart. */
 	target->since_ms = ctx->now.mono_ms;
 	target->connected_until_ms = ctx->now.mono_ms + RECONNECT_GRACE_MS;

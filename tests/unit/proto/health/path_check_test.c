@@ -181,6 +181,8 @@ static void a_missing_vpn_address_explains_a_silent_mta(void **state)
 static void reports_why_no_friend_is_connected(void **state)
 {
 	(void)state;
+	cluster.nodes[LUZ].friends[1].is_allowed = false; /* or there would be two lost relays */
+	cluster_configure(LUZ);
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
 	assert_string_equal(expect_after(120, "relay_not_connected")->detail, "no-route");
 }

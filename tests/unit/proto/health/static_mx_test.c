@@ -74,6 +74,10 @@ static void does_not_recommend_the_old_address_of_a_disconnected_relay(void **st
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
 	cluster.world.static_host.addresses[0].bytes[3] = 99;
 	cluster_wait(120);
+	expect("relays_not_connected");
+	cluster.nodes[LUZ].friends[1].is_allowed = false;
+	cluster_configure(LUZ);
+	cluster_wait(120);
 	expect("relay_not_connected");
 }
 

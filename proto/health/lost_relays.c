@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/lost_relays.h"
+
+/*
+ * Returns true if `friend` may be a relay that we forgot along with our state. Its card could be withheld by
+ * whoever cut the link. A friend who was just added, or has not added us, is only unfinished setup.
+ */
+static bool may_be_forgotten_relay(
+        const struct health_inputs *inputs, const struct friend *friend, const struct dial_target *target)
+{
+	return inputs->canaries->has_mx && friend->is_allowed && !friend->vpn_hosts.has_none &&
+	       !target->is_new && target->error != DISCONNECT_UNKNOWN_TO_PEER;
+}
+
+struct lost_relays lost_relays_count(const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct settings *settings = ctx->settings;
+	const struct member *self = inputs->members->self;
+	struct lost_relays lost = {.count = 0};
+
+	if (settings->domain_count == 0)
+		return lost;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+		const struct member *member = members_find(inputs->members, friend->key);
+		const struct dial_target *target = dialer_find(&inputs->peers->dialer, friend->key);
+
+		if (member == NULL || target == NULL || ctx->now.mono_ms < target->connected_until_ms)
+			continue;
+		if (member_selects(self, member))
+			lost.count++;
+		else if (!member_has_card(member) && may_be_forgotten_relay(inputs, friend, target))
+			lost.unknown++;
+	}
+	lost.count += lost.unknown;
+	lost.total = (unsigned)(self->card.selected.length / KEY16_SIZE) + lost.unknown;
+	return lost;
+}
+
+struct finding lost_relays_finding(const struct lost_relays *lost)
+{
+	if (lost->count < 2 || 2 * lost->count < lost->total)
+		return plain_finding(FINDING_NONE);
+	return (struct finding){.code = FINDING_RELAYS_NOT_CONNECTED, .count = lost->count};
+}
+
+static bool is_symptom(
+        const struct lost_relays *lost, const struct health_inputs *inputs, const struct finding *diagnosis)
+{
+	const struct dial_target *target = dialer_find(&inputs->peers->dialer, diagnosis->member);
+	enum finding_code code = diagnosis->code;
+
+	/* An unknown address in DNS may be a forgotten relay's, so don't advise deleting it. */
+	if (code == FINDING_MX_ADDRESSES_WRONG || code == FINDING_NS_MISLEADS)
+		return lost->unknown > 0 && !diagnosis->has_member && diagnosis->address.length > 0;
+	if (target == NULL || target->connected_until_ms == NEVER_MS)
+		return false;
+	if (code == FINDING_RELAY_FAILS)
+		return diagnosis->detail != canary_outcome_names[CANARY_REFUSED];
+	return code == FINDING_RELAY_NOT_CONNECTED || code == FINDING_RELAY_UNREACHABLE;
+}
+
+struct finding lost_relays_explain(
+        const struct lost_relays *lost, const struct health_inputs *inputs, struct finding diagnosis)
+{
+	struct finding cause = lost_relays_finding(lost);
+
+	return cause.code != FINDING_NONE && is_symptom(lost, inputs, &diagnosis) ? cause : diagnosis;
+}
