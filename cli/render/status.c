@@ -273,7 +273,9 @@ static void print_pool_migration(FILE *out, const json_t *view)
 		else
 			fprintf(out,
 			        _("\nThe pool %s is not ready yet for %s.\n"
-			          "To publish it, run this on two relays:\n"
+			          "A publisher can redirect all of the pool's mail, so choose two trusted "
+			          "relays.\n"
+			          "To publish it, run this on both:\n"
 			          "  {remote}meshctl setup publisher\n"),
 			        pool, field_word(domain, "domain"));
 	}

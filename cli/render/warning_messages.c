@@ -532,7 +532,8 @@ const struct message_template warning_templates[] = {
                 .headline = N_("your retired name server is still in use"),
                 .text = N_("You no longer publish {pool}, but senders still query your name server {host}. "
                            "Its copy of the zone is going stale."),
-                .remedy = N_("Ask a friend with a relay to run:\n"
+                .remedy = N_("A publisher can redirect all of the pool's mail, so choose someone whom every "
+                             "member trusts. Ask a friend with a relay to run:\n"
                              "  {remote}meshctl setup publisher\n"
                              "Yours is the only working name server. Keep it and its NS record until there "
                              "is another."),
@@ -555,7 +556,9 @@ const struct message_template warning_templates[] = {
                 .headline = N_("your pool needs a second name server"),
                 .text = N_("Your pool {pool} has only one name server. If it goes down, everyone's mail is "
                            "deferred and bounces after a few days."),
-                .remedy = N_("On {member}, run:\n"
+                .remedy = N_("A publisher can redirect all of the pool's mail, so choose someone whom every "
+                             "member trusts.\n"
+                             "On {member}, run:\n"
                              "  {remote}meshctl setup publisher"),
                 .unknown_member = N_("another relay"),
         },
