@@ -287,7 +287,13 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
         }
 
     is_the_proof = {"disk_full", "mx_host_harmful", "friend_left", "friend_removed_us"}
-    asks_the_operator = {"mx_host_untested", "mta_no_postmaster", "friend_request", "spf_lists_former_exit"}
+    asks_the_operator = {
+        "relays_not_connected",
+        "mx_host_untested",
+        "mta_no_postmaster",
+        "friend_request",
+        "spf_lists_former_exit",
+    }
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)
 
