@@ -354,16 +354,25 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "relay_not_connected",
                 .headline = N_("{member} is not connected"),
-                .text = N_("Cannot connect to {member}: {detail}. If that relay is up, it is queuing your "
-                           "mail."),
-                .remedy = N_("Ask your friends to run:\n"
+                .text = N_("Cannot connect to {member}: {detail}."),
+                .impact = N_("{if domain}Your mail is delayed unless it can use another relay.\n"
+                             "{if exit}Unless another exit accepts it, outbound mail waits on your mail "
+                             "server and bounces after a few days.\n"
+                             "{if pool}No name server for {pool} is responding, so mail for the whole "
+                             "community is waiting in senders' queues.\n"
+                             "{if count}At the last check, {member}'s name server was still answering. If "
+                             "its copy of {pool} goes stale, mail may be deferred or bounce."),
+                .remedy = N_("Check that {member} is running and online.\n"
+                             "On {member}, run:\n"
                              "  {remote}meshctl doctor\n"
-                             "{if known_vpn}If they find nothing wrong, restart your VPN:\n"
+                             "{if known_vpn}If that finds nothing wrong, restart your VPN:\n"
                              "{if known_vpn}  meshctl service restart vpn\n"
-                             "{if external_vpn}If they find nothing wrong, restart your VPN.\n"
+                             "{if external_vpn}If that finds nothing wrong, restart your VPN.\n"
                              "If {member} has a new address or has never connected, run this and paste their "
                              "current key line:\n"
-                             "  meshctl friend add"),
+                             "  meshctl friend add\n"
+                             "{if removable}If {member} is gone for good, run:\n"
+                             "{if removable}  meshctl friend deny {handle}"),
         },
         {
                 .code = "relays_not_connected",

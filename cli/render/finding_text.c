@@ -211,7 +211,13 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 {
 	bool has_external_vpn = field_flag(view, "has_external_vpn");
 	bool has_managed_vpn = json_object_get(view, "vpn") != NULL;
+	const json_t *exits = json_object_get(field_object(view, "outbound"), "exits");
+	const char *member = field_text(field_object(finding, "member"), "name");
 
+	json_object_set_new(values, "if count", json_boolean(field_integer(finding, "count") > 0));
+	json_object_set_new(values, "if domain", json_boolean(!field_equals(finding, "domain", "")));
+	json_object_set_new(values, "if pool", json_boolean(!field_equals(finding, "pool", "")));
+	json_object_set_new(values, "if exit", json_boolean(find_by_field(exits, "name", member) != NULL));
 	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
 	json_object_set_new(values, "if removable", json_boolean(field_flag(finding, "is_removable")));
 	json_object_set_new(values, "if keep", json_boolean(!field_flag(finding, "is_removable")));

@@ -286,9 +286,15 @@ static void print_status(FILE *out, const json_t *view, bool has_summary)
 	const json_t *cause = field_object(view, "cause");
 
 	print_headline(out, view);
-	if (field_equals(cause, "code", "offline")) { /* everything else would be a symptom */
+	if (field_equals(cause, "code", "offline")) { /* the rest of the screen would only show symptoms */
+		const json_t *warnings = json_object_get(view, "warnings"); /* lost, held or expiring mail */
+
 		fputc('\n', out);
 		finding_print(out, view, cause, 0);
+		for (size_t i = 0; i < json_array_size(warnings); i++) {
+			fputc('\n', out);
+			finding_print_item(out, view, json_array_get(warnings, i));
+		}
 		return;
 	}
 	if (cause != NULL)

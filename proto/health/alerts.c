@@ -135,6 +135,9 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 		alert->since_s = 0;
 		alert->is_raised = alert->has_local_copy = false;
 	}
+	/* A symptom often outlasts the cause that hid it, so give it time to clear. */
+	if (alert->is_hidden && !alert->is_raised)
+		alert->quiet_until_ms = ctx->now.mono_ms + ALERT_REVEALED_MS;
 	alert->is_failing = true;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
 	if (alert->since_s == 0 || alert->since_s > now_s) { /* new, or the clock was set back */
@@ -239,6 +242,12 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 		if (code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert))
 			return true;
 	}
+	for (unsigned i = 0; i < warnings->hidden_count; i++) {
+		const struct finding *hidden = &warnings->list[warnings->count + i];
+
+		if (hidden->code == code && (!hidden->has_member || is_about_member(alert, hidden->member)))
+			return true;
+	}
 	for (unsigned i = 0; i < warnings->count; i++) {
 		const struct finding *cause = &warnings->list[i];
 
@@ -325,6 +334,7 @@ static bool is_due(const struct alert *alert, const struct context *ctx, const s
 	if (!alert->is_failing)
 		return was_reported(alert) && !can_end_unfixed(alert) && is_resolved(alert, ctx, checks);
 	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
+	       ctx->now.mono_ms >= alert->quiet_until_ms &&
 	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
 }
 

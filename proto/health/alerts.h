@@ -33,6 +33,7 @@ enum {
 	ALERT_START_MS = 60 * 1000,     /* no alerts this soon after startup, while services come up */
 	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
+	ALERT_REVEALED_MS = 300 * 1000, /* time to retest a symptom after its cause has cleared */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
 };
 
@@ -43,10 +44,11 @@ struct alert {
 	bool has_local_copy;                 /* sending failed, so the postmaster got a copy */
 
 	/* Not persisted */
-	bool is_failing;    /* the subject was failing in the latest alerts_run() */
-	bool is_hidden;     /* not seen failing, but no evidence of recovery either */
-	int64_t failing_ms; /* when last seen failing (monotonic); 0 if not since startup */
-	bool is_in_request; /* included in the running JOB_ALERT */
+	bool is_failing;        /* the subject was failing in the latest alerts_run() */
+	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
+	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
+	int64_t quiet_until_ms; /* no alert before this time (monotonic) */
+	bool is_in_request;     /* included in the running JOB_ALERT */
 };
 
 /* The two settings that say where alerts go. */

@@ -31,6 +31,8 @@ void canary_warnings_add(struct warning_scan *scan)
 		const uint8_t *key = health->relay->key;
 
 		check_outside_mail(scan, health);
+		if (member_is_self(health->relay) && scan->per_code[FINDING_RELAY_MTA_DOWN] > 0)
+			continue;
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			warning_put(
 			        scan, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));

@@ -80,10 +80,49 @@ static bool have_same_detail(const struct finding *a, const struct finding *b)
 	                                              : strcmp(a->detail, b->detail) == 0;
 }
 
+static bool has_detail(const struct finding *finding, const char *detail)
+{
+	return finding->detail != NULL && strcmp(finding->detail, detail) == 0;
+}
+
+/* Returns true if mail is lost, held or about to expire. */
+static bool is_about_stranded_mail(enum finding_code code)
+{
+	static const bool codes[FINDING_CODES] = {
+	        [FINDING_BLOCKED_MAIL_ON_HOLD] = true,
+	        [FINDING_FRIEND_MAIL_EXPIRED] = true,
+	        [FINDING_MAIL_EXPIRED] = true,
+	        [FINDING_MAIL_EXPIRING] = true,
+	        [FINDING_MESSAGES_ON_HOLD] = true,
+	        [FINDING_MTA_QUEUE_HELD] = true,
+	        [FINDING_QUEUED_MAIL_LOST] = true,
+	        [FINDING_QUEUE_DELETED] = true,
+	};
+
+	return codes[code];
+}
+
+/* Returns true if `warning` rests on a wrong answer, which an outage of its member does not explain. */
+static bool has_own_evidence(const struct finding *warning, enum finding_code cause)
+{
+	if (warning->code == FINDING_EXIT_FAILS &&
+	        (cause == FINDING_RELAY_FAILS || cause == FINDING_RELAY_WITHDRAWN ||
+	                cause == FINDING_RELAY_UNREACHABLE))
+		return !has_detail(warning, "probe");
+	if (cause != FINDING_RELAY_NOT_CONNECTED)
+		return false;
+	if (warning->code == FINDING_NS_FAULTY)
+		return !has_detail(warning, "down") && !has_detail(warning, "publisher_silent");
+	return has_detail(warning, "refused");
+}
+
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)
 {
 	if (cause->code == FINDING_OFFLINE)
-		return true;
+		return !is_about_stranded_mail(warning->code);
+	if (has_own_evidence(warning, cause->code) ||
+	        (cause->code == FINDING_RELAY_NOT_CONNECTED && !warning->has_member))
+		return false;
 	if (is_diagnosis && finding_state(cause->code) == EVIDENCE_BROKEN &&
 	        has_cause(warning->code, broken_domain))
 		return true;

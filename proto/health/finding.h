@@ -50,7 +50,7 @@ enum finding_code {
 	FINDING_CODES
 };
 
-enum { FINDING_CAUSES_MAX = 4 };
+enum { FINDING_CAUSES_MAX = 6 };
 
 struct finding_type {
 	const char *name; /* stable: appears in JSON, metrics and the log */

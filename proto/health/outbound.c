@@ -122,6 +122,12 @@ static enum evidence_state best_exit_state(const struct context *ctx, const stru
 	return best;
 }
 
+bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *inputs)
+{
+	return outbound_is_set_up(ctx, inputs) && ctx->settings->exit_count > 0 &&
+	       best_exit_state(ctx, inputs) == EVIDENCE_BROKEN;
+}
+
 /* Why the server's mail is not reaching an exit. */
 struct blockage {
 	const char *detail; /* for FINDING_OUTBOUND_STUCK; NULL: nothing is known to be wrong */

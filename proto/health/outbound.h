@@ -45,6 +45,9 @@ struct spf_health outbound_spf(
 /* Returns true if the ingress is running and listening on the smarthost port. */
 bool outbound_is_listening(const struct health_inputs *inputs);
 
+/* Returns true if we send through exits, and all of them are broken. */
+bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *inputs);
+
 /*
  * Returns the overall state of outbound mail. It is broken if the smarthost port, every exit or any SPF
  * record is broken, or if mail is stuck or keeps bouncing. It is verified only if a recent message did not

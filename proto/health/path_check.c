@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/absent_friends.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/home_findings.h"
@@ -59,19 +60,11 @@ static struct finding diagnose_mta(const struct path *path)
 
 /* --- STAGE_RELAYS --- */
 
-static struct finding not_connected(const struct peers *peers, const uint8_t key[KEY_SIZE])
-{
-	const struct dial_target *target = dialer_find(&peers->dialer, key);
-	struct finding finding = finding_make(FINDING_RELAY_NOT_CONNECTED, key, NULL);
-
-	if (target != NULL && target->error != DISCONNECT_NONE)
-		finding.detail = disconnect_name(target->error);
-	return finding;
-}
-
 /* Diagnoses the first failed connection attempt to a friend, or returns FINDING_NONE. */
-static struct finding diagnose_dials(const struct settings *settings, const struct peers *peers)
+static struct finding diagnose_dials(const struct settings *settings, const struct health_inputs *inputs)
 {
+	const struct peers *peers = inputs->peers;
+
 	for (unsigned i = 0; i < peers->dialer.count; i++) {
 		const struct dial_target *target = &peers->dialer.targets[i];
 
@@ -80,7 +73,7 @@ static struct finding diagnose_dials(const struct settings *settings, const stru
 		if (target->error == DISCONNECT_UNKNOWN_TO_PEER)
 			return finding_make(FINDING_KEY_NOT_ACCEPTED, target->key, NULL);
 		if (target->error != DISCONNECT_NONE)
-			return not_connected(peers, target->key);
+			return absent_friend_finding(inputs, target->key);
 	}
 	return plain_finding(FINDING_NONE);
 }
@@ -175,7 +168,7 @@ static struct finding diagnose_relays(const struct path *path)
 	if (is_own_sole_relay(path))
 		return diagnose_suitability(path);
 	if (!is_connected) {
-		struct finding failed_dial = diagnose_dials(path->ctx->settings, inputs->peers);
+		struct finding failed_dial = diagnose_dials(path->ctx->settings, inputs);
 
 		if (failed_dial.code != FINDING_NONE)
 			return failed_dial;
@@ -195,7 +188,7 @@ static struct finding diagnose_relays(const struct path *path)
 	if (!is_connected || awaits_answer)
 		return finding_pending("relays", NULL);
 	if (disconnected != NULL)
-		return not_connected(inputs->peers, disconnected->key);
+		return absent_friend_finding(inputs, disconnected->key);
 	return diagnose_offers(path);
 }
 
@@ -613,6 +606,14 @@ static bool takes_precedence(const struct finding *later, const struct finding *
 	               later->code == FINDING_MX_ADDRESSES_WRONG);
 }
 
+/* Diagnoses one stage, naming the cause if it is that relays are not connected. */
+static struct finding diagnose_stage(const struct path *path, enum stage stage)
+{
+	struct finding finding = absent_friend_explain(path->inputs, stage_checks[stage].diagnose(path));
+
+	return lost_relays_explain(&path->lost, path->inputs, finding);
+}
+
 /* Sets `stages` and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
@@ -622,8 +623,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 	struct finding diagnosis;
 
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
-		struct finding finding =
-		        lost_relays_explain(&path->lost, path->inputs, stage_checks[stage].diagnose(path));
+		struct finding finding = diagnose_stage(path, stage);
 		enum evidence_state state = finding_state(finding.code);
 
 		finding.found_in = stage;

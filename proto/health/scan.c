@@ -6,8 +6,10 @@
 struct finding *warning_put(struct warning_scan *scan, struct finding finding)
 {
 	struct finding *slot = &scan->discarded;
-	/* After a long outage every relay reports expired mail, and the owner needs all the counts. */
-	unsigned limit = finding.code == FINDING_MAIL_EXPIRED ? WARNINGS_MAX / 4 : WARNINGS_PER_CODE_MAX;
+	/* The owner needs every relay's count of expired mail, and each absent relay hides its symptoms. */
+	bool is_per_relay =
+	        finding.code == FINDING_MAIL_EXPIRED || finding.code == FINDING_RELAY_NOT_CONNECTED;
+	unsigned limit = is_per_relay ? WARNINGS_MAX / 4 : WARNINGS_PER_CODE_MAX;
 
 	if (scan->count < WARNINGS_MAX && scan->per_code[finding.code] < limit) {
 		slot = array_add(&scan->list, &scan->count, sizeof *slot);

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "proto/health/absent_friends.h"
+
 /* Inputs for checking one static MX host. */
 struct comparison {
 	const struct context *ctx;
@@ -152,7 +154,7 @@ static struct finding diagnose_host(
 	else if (!can_print_addresses(comparison))
 		return finding_pending("relays", NULL);
 	else if (moved != NULL && host->address_count > 0)
-		return finding_make(FINDING_RELAY_NOT_CONNECTED, moved->key, NULL);
+		return absent_friend_finding(comparison->inputs, moved->key);
 	finding.preference = host->preference;
 	finding_set_name(finding.host, host->name);
 	return finding;

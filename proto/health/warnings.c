@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/absent_friends.h"
 #include "proto/health/canary_warnings.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
@@ -114,6 +115,8 @@ static void check_alerts(struct warning_scan *scan)
 {
 	const struct observation *seen = task_get(scan->ctx, JOB_ALERT, NO_SUBJECT);
 
+	if (scan->settings->alert_command[0] == '\0' && outbound_lacks_exit(scan->ctx, scan->inputs))
+		return; /* alerts are outbound mail, whose failure is already reported */
 	if (seen->failures > 0 && settings_want_alerts(scan->settings))
 		warning_add(scan, FINDING_ALERT_NOT_SENT, NULL, seen->reason);
 }
@@ -511,19 +514,27 @@ static bool is_explained(const struct warning_scan *scan, const struct finding *
 	return false;
 }
 
-/* Drops the warnings whose cause is present (findings.def). A dropped warning still explains others. */
-static void drop_explained(struct warning_scan *scan)
+/*
+ * Moves the warnings whose cause is present (findings.def) past the end of the list, and returns how many
+ * there are. A hidden warning still explains others.
+ */
+static unsigned hide_explained(struct warning_scan *scan)
 {
-	bool is_dropped[WARNINGS_MAX] = {false};
-	unsigned count = 0;
+	bool is_hidden[WARNINGS_MAX] = {false};
+	unsigned total = scan->count;
 
-	for (unsigned i = 0; i < scan->count; i++)
-		is_dropped[i] = is_explained(scan, &scan->list[i]);
-	for (unsigned i = 0; i < scan->count; i++) {
-		if (!is_dropped[i])
-			scan->list[count++] = scan->list[i];
+	for (unsigned i = 0; i < total; i++)
+		is_hidden[i] = is_explained(scan, &scan->list[i]);
+	scan->count = 0;
+	for (unsigned i = 0; i < total; i++) {
+		struct finding finding = scan->list[i];
+
+		if (is_hidden[i])
+			continue;
+		scan->list[i] = scan->list[scan->count];
+		scan->list[scan->count++] = finding;
 	}
-	scan->count = count;
+	return total - scan->count;
 }
 
 /* Replaces the warnings with the list in `scan`, taking ownership of it, and logs the differences. */
@@ -591,7 +602,8 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_blocked_mail(&scan);
 	check_friend_requests(&scan);
 	check_unclaimed_domains(&scan);
-	drop_explained(&scan);
+	absent_friend_warnings_add(&scan);
+	warnings->hidden_count = hide_explained(&scan);
 	replace(warnings, ctx, &scan);
 }
 

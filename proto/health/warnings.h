@@ -19,6 +19,7 @@
 struct warnings {
 	struct finding *list; /* warnings about this server come first */
 	unsigned count;
+	unsigned hidden_count; /* further entries in `list`, which another finding explains */
 	struct health_timer timer;
 };
 

@@ -347,6 +347,20 @@ def test_standing_advice_is_left_to_why_and_doctor(server, render):
     assert shown == ["why", "doctor"]
 
 
+def test_absent_exit_mentions_outbound_mail(render):
+    status = status_with({"code": "relay_not_connected", "member": {"name": "vps"}})
+    for name in ("vps", "ana"):
+        alert = render(
+            "alert firing relay_not_connected", {**status, "outbound": {"exits": [{"name": name}]}}
+        )
+        assert ("outbound mail waits" in alert) == (name == "vps")
+
+
+def test_offline_screen_still_shows_expiring_mail(render):
+    status = status_with({"code": "offline", "stage": "relays", "needs_action": True})
+    assert "about to expire" in render("status", {**status, "warnings": [{"code": "mail_expiring"}]})
+
+
 def test_meshd_cannot_make_up_a_fact(server, render):
     fact = {"code": "ntp_off", "steps": "EVIL", "needs_action": True}
     set_facts(server)

@@ -48,7 +48,6 @@ _ADDRESSEES = {
     "a friend's server": ["rosa"],
     "on another relay": ["rosa"],
     "on each of your relays": ["ana", "rosa"],
-    "ask your friends": ["ana", "rosa"],
     "on each publisher": ["ana"],
     "on a publisher": ["ana"],
     "on the other machine": ["twin"],

@@ -3,6 +3,7 @@
 
 import pytest
 
+from tests.e2e.operator import DETECTION_SECONDS
 from tests.e2e.remedies.helpers import FAKE_TIMEDATECTL
 from tests.e2e.scenario import LUZ
 from tests.support.community import RELAY, RELAY_CONFIG, with_yes_flag
@@ -164,8 +165,9 @@ def test_no_ntp_client_is_installed(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("ns_faulty/publisher_silent", "doctor:meshd_down")
+@pytest.mark.remedy("relay_not_connected", "doctor:meshd_down")
 def test_name_server_running_without_meshd(community, operator):
-    """This is reported after three and a half minutes."""
+    """This is reported after three minutes."""
     community["ana"].sh(f"systemctl stop meshd@{NET}")
+    assert "goes stale" in community.wait_for_finding("luz", "relay_not_connected", DETECTION_SECONDS)["text"]
     operator.repair("luz")

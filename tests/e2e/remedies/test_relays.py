@@ -34,9 +34,8 @@ def test_relay_address_points_to_another_mta(community, operator):
 
 
 @pytest.mark.remedy("relay_not_connected")
-def test_all_friends_vpns_down(community, operator):
-    for name in ("ana", "rosa"):
-        community[name].sh(f"systemctl stop tinc@{NET}")
+def test_the_vpn_of_the_only_relay_is_down(community, operator):
+    community["rosa"].sh(f"systemctl stop tinc@{NET}")
     operator.repair("luz")
 
 

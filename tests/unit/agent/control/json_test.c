@@ -564,6 +564,23 @@ static void probes_exit_rarely_but_immediately_after_a_change(void **state)
 	assert_true(exit_world.probes > 0);
 }
 
+static void an_absent_relay_and_exit_is_one_problem_and_one_alert(void **state)
+{
+	const unsigned *events = cluster.nodes[LUZ].events;
+
+	(void)state;
+	set_up_outbound();
+	exit_world.is_refused = cluster.nodes[EVA].is_offline = true;
+	cluster_raise_alert(LUZ, FINDING_RELAY_NOT_CONNECTED);
+	expect_outbound("relay_not_connected/no-route eva removable", "{'state': 'broken'}");
+	cluster.nodes[EVA].is_offline = false;
+	cluster_wait(90);
+	exit_world.is_refused = false;
+	assert_true(cluster_resolves(LUZ, FINDING_RELAY_NOT_CONNECTED));
+	assert_int_equal(events[EVENT_ALERT_RAISED], 1);
+	assert_int_equal(events[EVENT_ALERT_CLEARED], 1);
+}
+
 UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(outbound_is_verified_only_after_sending_a_message),
         CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
@@ -575,4 +592,5 @@ UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(queue_is_reported_on_relay_and_home), CLUSTER_TEST(answers_requests_from_relay_helpers),
         CLUSTER_TEST(log_entry_includes_all_set_fields), CLUSTER_TEST(findings_omit_unset_fields),
         CLUSTER_TEST(ages_never_exceed_uptime), CLUSTER_TEST(reports_member_with_managed_vpn_and_no_pool),
-        CLUSTER_TEST(signed_pool_reports_records_and_days_left))
+        CLUSTER_TEST(signed_pool_reports_records_and_days_left),
+        CLUSTER_TEST(an_absent_relay_and_exit_is_one_problem_and_one_alert))

@@ -354,6 +354,19 @@ static void upgrade_does_not_resolve_a_retired_warning(void **state)
 	}
 }
 
+static void a_revealed_symptom_gets_time_to_clear(void **state)
+{
+	(void)state;
+	warn(FINDING_EXIT_FAILS);
+	warnings.count = 0;
+	warnings.hidden_count = 1;
+	assert_int_equal(run_after(2 * DELAY_MS, JOB_OK), NOTHING);
+	warnings.hidden_count = 0;
+	warn(FINDING_EXIT_FAILS);
+	assert_int_equal(run_after(ALERT_REVEALED_MS - 1, JOB_OK), NOTHING);
+	assert_int_equal(run_after(1, JOB_OK), ALERT);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
@@ -365,4 +378,4 @@ UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage
         TEST(alerts_on_warning_that_needs_action), TEST(subjects_that_fail_together_share_one_alert),
         TEST(retries_failed_alert_with_backoff), TEST(restart_does_not_delay_or_repeat_alert),
         TEST(restart_does_not_resolve_alert), TEST(verifies_new_destination_once_across_restarts),
-        TEST(sends_test_alerts_after_failure_until_one_succeeds))
+        TEST(sends_test_alerts_after_failure_until_one_succeeds), TEST(a_revealed_symptom_gets_time_to_clear))

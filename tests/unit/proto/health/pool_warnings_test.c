@@ -77,7 +77,22 @@ static void former_publisher_ns_is_removable_only_if_another_works(void **state)
 	                     "ns2.libre.test REFUSED");
 }
 
+static void an_absent_friend_explains_its_own_name_server_only(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = true;
+	faults[1] = IS_DOWN;
+	cluster_run(400);
+	assert_warnings(EVA,
+	        "ns_faulty/down mx.libre.test ns2.libre.test REFUSED; relay_not_connected/no-route ana 1");
+	faults[0] = IS_DOWN;
+	assert_diagnosis("relay_not_connected/no-route ana luz.test mx.libre.test removable");
+	faults[1] = WORKS;
+	assert_warnings(EVA, "relay_not_connected/no-route ana");
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(warns_on_one_server_down_and_fails_on_all),
         CASE(a_server_that_denies_our_name_breaks_the_domain), CASE(a_publisher_needs_its_ns_record),
-        CASE(former_publisher_ns_is_removable_only_if_another_works))
+        CASE(former_publisher_ns_is_removable_only_if_another_works),
+        CASE(an_absent_friend_explains_its_own_name_server_only))

@@ -327,7 +327,7 @@ static void reports_silent_publisher(void **state)
 	(void)state;
 	cluster.nodes[ANA].is_offline = true;
 	cluster_run(400);
-	expect_warning(LUZ, FINDING_NS_FAULTY, ANA);
+	assert_warnings(EVA, "relay_not_connected/no-route ana 1"); /* its name server still answers */
 }
 
 static enum job failing_job;
@@ -541,6 +541,34 @@ static void blames_nat_only_on_managed_vpn_without_public_addresses(void **state
 	assert_false(nat_blocks_ana());
 }
 
+static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(void **state)
+{
+	static const struct {
+		enum finding_code cause, warning;
+		const char *detail;
+		bool is_explained;
+	} cases[] = {
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, "down", true},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, "stale", false},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_RELAY_FAILS, "refused", false},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_MAIL_EXPIRED, NULL, false},
+	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "probe", true},
+	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "port_blocked", false},
+	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, NULL, false},
+	        {FINDING_MTA_DOWN, FINDING_MESSAGES_ON_HOLD, NULL, false},
+	};
+	const uint8_t key[KEY_SIZE] = {1};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct finding cause = finding_make(cases[i].cause, key, NULL);
+		struct finding warning = finding_make(cases[i].warning, key, NULL);
+
+		warning.detail = cases[i].detail;
+		assert_int_equal(finding_explains(&cause, true, &warning), cases[i].is_explained);
+	}
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
         CLUSTER_TEST(reports_host_status_as_warnings),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
@@ -566,4 +594,5 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(silent_publisher_does_not_resolve_closed_port_alert),
         CLUSTER_TEST(alerts_on_mail_for_domain_missing_from_backup),
         CLUSTER_TEST(warning_includes_all_relay_report_details),
-        CLUSTER_TEST(blames_nat_only_on_managed_vpn_without_public_addresses))
+        CLUSTER_TEST(blames_nat_only_on_managed_vpn_without_public_addresses),
+        cmocka_unit_test(an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail))

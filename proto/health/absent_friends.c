@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/absent_friends.h"
+
+/* Returns true if our last attempt to connect failed, and not because either side refused the other. */
+static bool is_absent(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
+{
+	const struct dial_target *target = dialer_find(&inputs->peers->dialer, key);
+
+	return target != NULL && peers_up(inputs->peers, key) == NULL && target->error != DISCONNECT_NONE &&
+	       !disconnect_is_refusal(target->error);
+}
+
+/* Returns true if `key` is one of several relays, and all the others are connected. */
+static bool is_only_absent_relay(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
+{
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = health_selected_relays(inputs, relays);
+	bool is_relay = false;
+
+	for (unsigned i = 0; i < count; i++) {
+		if (memcmp(relays[i]->key, key, KEY_SIZE) == 0)
+			is_relay = true;
+		else if (!member_is_self(relays[i]) && peers_up(inputs->peers, relays[i]->key) == NULL)
+			return false;
+	}
+	return is_relay && count > 1 && inputs->members->self->card.domains.length > 0;
+}
+
+struct finding absent_friend_finding(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
+{
+	const struct dial_target *target = dialer_find(&inputs->peers->dialer, key);
+	struct finding finding = finding_make(FINDING_RELAY_NOT_CONNECTED, key, NULL);
+
+	if (target != NULL && target->error != DISCONNECT_NONE)
+		finding.detail = disconnect_name(target->error);
+	finding.is_removable = is_only_absent_relay(inputs, key);
+	for (unsigned i = 0; i < inputs->delegation->count; i++) {
+		const struct name_server *server = &inputs->delegation->list[i];
+
+		finding.count += server->is_authoritative && memcmp(server->key, key, KEY_SIZE) == 0;
+	}
+	return finding;
+}
+
+struct finding absent_friend_explain(const struct health_inputs *inputs, struct finding finding)
+{
+	struct finding cause;
+
+	if (finding_state(finding.code) != EVIDENCE_BROKEN || !is_absent(inputs, finding.member))
+		return finding;
+	cause = absent_friend_finding(inputs, finding.member);
+	finding_set_name(cause.pool, finding.pool);
+	return finding_explains(&cause, false, &finding) ? cause : finding;
+}
+
+static bool explains_a_problem(const struct warning_scan *scan, const struct finding *cause)
+{
+	for (unsigned i = 0; i < scan->count; i++) {
+		if (finding_type(scan->list[i].code)->severity >= SEVERITY_ACTION &&
+		        finding_explains(cause, false, &scan->list[i]))
+			return true;
+	}
+	return false;
+}
+
+/* A relay whose meshd alone is down still passes canaries, so its absence has no symptom. */
+static bool is_missed_as_relay(const struct warning_scan *scan, const struct member *friend)
+{
+	const struct dial_target *target = dialer_find(&scan->inputs->peers->dialer, friend->key);
+
+	return scan->settings->domain_count > 0 && member_selects(scan->inputs->members->self, friend) &&
+	       scan_is_older_than(scan, target->since_ms, HEALTH_SILENCE_MS);
+}
+
+void absent_friend_warnings_add(struct warning_scan *scan)
+{
+	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
+		const struct member *friend = scan_friend_at(scan, i);
+		struct finding cause;
+
+		if (friend == NULL || !is_absent(scan->inputs, friend->key))
+			continue;
+		cause = absent_friend_finding(scan->inputs, friend->key);
+		if (is_missed_as_relay(scan, friend) || explains_a_problem(scan, &cause))
+			warning_put(scan, cause);
+	}
+}
