@@ -21,6 +21,15 @@ enum {
 struct request {
 	char fingerprint[VALUE_SIZE], sender[VALUE_SIZE], recipient[VALUE_SIZE], helo_name[VALUE_SIZE];
 	char instance[VALUE_SIZE]; /* the same for all recipients of a transaction */
+	char command[VALUE_SIZE];  /* RCPT or DATA, which includes BDAT */
+	char accepted[VALUE_SIZE]; /* number of recipients so far */
+	char client_helo[VALUE_SIZE];
+};
+
+/* The recipients permitted so far, which Postfix does not report at RCPT. */
+struct transaction {
+	struct request last;
+	unsigned count;
 };
 
 /* Maps meshd's verdicts to Postfix actions. The first four are defined in main.cf. */
@@ -38,7 +47,8 @@ static const struct outcome {
         {"null_sender", "DEFER this server's operator has not agreed to relay bounces", false},
         {"foreign_sender", "DEFER the sender domain's MX does not point to this friend", false},
         {"limit_reached", "DEFER this friend has reached the daily recipient limit", false},
-        {"bounce_limit", "DEFER bounces and auto-replies stop at half of this friend's daily limit", false},
+        {"bounce_limit", "DEFER bounces and forwards have used their half of this friend's daily limit",
+                false},
         {"over_quota", "DEFER too much of this friend's outbound mail is queued here", false},
         {"other_path", "452 4.5.3 this recipient needs a separate transaction", false},
         {"port_blocked", "DEFER this server's outgoing port 25 is blocked", false},
@@ -69,6 +79,9 @@ static bool read_request(struct request *request)
 		take_attribute(line, "recipient=", request->recipient);
 		take_attribute(line, "policy_context=", request->helo_name);
 		take_attribute(line, "instance=", request->instance);
+		take_attribute(line, "protocol_state=", request->command);
+		take_attribute(line, "recipient_count=", request->accepted);
+		take_attribute(line, "helo_name=", request->client_helo);
 	}
 	free(line);
 	return length > 0;
@@ -96,7 +109,7 @@ static const struct outcome *query_meshd(
         const struct paths *paths, struct request *request, char *earlier_recipient)
 {
 	char *arguments[] = {request->fingerprint, request->sender, request->recipient, request->helo_name,
-	        earlier_recipient};
+	        earlier_recipient, request->accepted, request->command, request->client_helo};
 	json_t *response =
 	        control_socket_call(paths, OUTBOUND_TIMEOUT_S, "policy", ARRAY_COUNT(arguments), arguments);
 	const char *verdict =
@@ -111,34 +124,42 @@ static const struct outcome *query_meshd(
 	return outcome;
 }
 
-/* Answers one request. `permitted` holds the most recently permitted request and is updated on success. */
-static void serve_outbound(const struct paths *paths, struct request *request, struct request *permitted)
+/* Answers one request, and adds a permitted recipient to `transaction`. */
+static void serve_outbound(
+        const struct paths *paths, struct request *request, struct transaction *transaction)
 {
+	bool is_recipient = strcmp(request->command, "RCPT") == 0;
 	const struct outcome *outcome;
 
-	if (strcmp(permitted->instance, request->instance) != 0)
-		permitted->recipient[0] = '\0';
+	if (strcmp(transaction->last.instance, request->instance) != 0)
+		*transaction = (struct transaction){.count = 0};
+	if (is_recipient)
+		snprintf(request->accepted, VALUE_SIZE, "%u", transaction->count);
 	normalize(request->fingerprint, ':');
-	outcome = query_meshd(paths, request, permitted->recipient);
+	outcome = query_meshd(paths, request, transaction->last.recipient);
 	for (unsigned polls = 0; polls < TESTING_POLLS_MAX && strcmp(outcome->verdict, "testing") == 0;
 	        polls++) {
 		nanosleep(&(struct timespec){.tv_nsec = TESTING_POLL_MS * 1000000L}, NULL);
-		outcome = query_meshd(paths, request, permitted->recipient);
+		outcome = query_meshd(paths, request, transaction->last.recipient);
 	}
-	if (outcome->is_permitted)
-		*permitted = *request;
-	answer(outcome->action);
+	if (outcome->is_permitted && is_recipient) {
+		transaction->last = *request;
+		transaction->count++;
+	}
+	/* At DATA, a restriction class would replace the transport that was chosen for the recipients. */
+	answer(outcome->is_permitted && !is_recipient ? "OK" : outcome->action);
 }
 
 int policy_server_main(const struct paths *paths, const char *name)
 {
-	struct request request, permitted = {.recipient = ""};
+	struct request request;
+	struct transaction transaction = {.count = 0};
 
 	if (strcmp(name, "outbound") != 0) {
 		fputs("no such policy\n", stderr);
 		return EXIT_FAILURE;
 	}
 	while (read_request(&request))
-		serve_outbound(paths, &request, &permitted);
+		serve_outbound(paths, &request, &transaction);
 	return EXIT_SUCCESS;
 }

@@ -96,10 +96,7 @@ void core_set_network(struct core *core, struct timestamp now, const struct netw
 /* Logs a daemon event, subject to the core's rate limit. */
 void core_log(struct core *core, struct timestamp now, const struct event *event);
 
-/*
- * Decides whether a friend may send to one more recipient through this relay and counts the recipient
- * (SPEC 8.15).
- */
+/* Decides on a friend's RCPT or DATA command at this exit, and charges an accepted message (SPEC 8.15). */
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request);
 

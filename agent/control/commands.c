@@ -12,7 +12,7 @@
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
-enum { ARGUMENTS_MAX = 5 };
+enum { ARGUMENTS_MAX = 8 };
 
 /* A parsed request. The strings are borrowed from its JSON; absent arguments are NULL. */
 struct call {
@@ -170,12 +170,19 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	};
 	uint8_t pin[PIN_SIZE];
 	bool has_pin = field_hex(text_bytes(call->arguments[0]), pin, PIN_SIZE);
+	uint64_t accepted;
+
+	if (!field_number(text_bytes(call->arguments[5]), UINT16_MAX, &accepted))
+		return failure("bad_arguments");
 	struct outbound_request request = {
 	        .pin = has_pin ? pin : NULL,
-	        .sender = call->arguments[1] != NULL ? call->arguments[1] : "",
-	        .recipient = call->arguments[2] != NULL ? call->arguments[2] : "",
-	        .helo_name = call->arguments[3] != NULL ? call->arguments[3] : "",
-	        .earlier_recipient = call->arguments[4] != NULL ? call->arguments[4] : "",
+	        .sender = call->arguments[1],
+	        .recipient = call->arguments[2],
+	        .helo_name = call->arguments[3],
+	        .earlier_recipient = call->arguments[4],
+	        .accepted = (unsigned)accepted,
+	        .is_data = strcmp(call->arguments[6], "RCPT") != 0,
+	        .is_alert = strcmp(call->arguments[7], OUTBOUND_ALERT_HELO) == 0,
 	};
 	enum outbound_verdict verdict = core_outbound_check(agent->core, call->now, &request);
 
@@ -201,7 +208,7 @@ static const struct command {
         {"queue-answers", 1, 1, run_queue_answers},
         {"log", 0, 2, run_log},
         {"reload", 0, 0, run_reload},
-        {"policy", 1, 5, run_policy},
+        {"policy", 8, 8, run_policy},
 };
 
 /* Fills `call` from a request. Returns NULL on success, or an error code. */

@@ -6,18 +6,24 @@
 #include "proto/relay/persist.h"
 #include "proto/util/sorted.h"
 
-enum { LIMIT_PERIOD_MS = 24 * 60 * 60 * 1000 };
+enum {
+	LIMIT_PERIOD_MS = 24 * 60 * 60 * 1000,
+	ALERT_ALLOWANCE =
+	        5, /* recipients beyond the limit; few, because a friend can call anything an alert */
+};
 
 struct outbound_usage {
 	uint8_t member[KEY_SIZE];
 	int64_t period_end_ms; /* wall clock: 24 h after the period's first recipient */
 	unsigned recipients;
+	unsigned provoked; /* how many of them received bounces or forwards */
 };
 
 static const struct field usage_fields[] = {
         FIELD(FIELD_COPY, struct outbound_usage, member, 0),
         FIELD(FIELD_UINT, struct outbound_usage, period_end_ms, INT64_MAX),
         FIELD(FIELD_UINT, struct outbound_usage, recipients, UINT32_MAX),
+        FIELD(FIELD_UINT, struct outbound_usage, provoked, UINT32_MAX, .is_appended = true),
 };
 static const struct schema usage_schema = {SCHEMA(struct outbound_usage, usage_fields)};
 
@@ -84,25 +90,49 @@ static bool is_current(const struct outbound_usage *usage, const struct context 
 	       ctx->now.wall_ms >= usage->period_end_ms - LIMIT_PERIOD_MS;
 }
 
-unsigned outbound_policy_used(
+/* Returns the friend's usage in the current period, or in a new one if that has ended. */
+static struct outbound_usage current_usage(
         const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE])
 {
 	const struct outbound_usage *usage =
 	        sorted_find(policy->usage, policy->count, sizeof *usage, friend, by_key);
+	struct outbound_usage unused = {.period_end_ms = ctx->now.wall_ms + LIMIT_PERIOD_MS};
 
-	return usage != NULL && is_current(usage, ctx) ? usage->recipients : 0;
+	memcpy(unused.member, friend, KEY_SIZE);
+	return usage != NULL && is_current(usage, ctx) ? *usage : unused;
 }
 
-static void count_recipient(struct outbound_policy *policy, struct context *ctx, const struct member *friend)
+unsigned outbound_policy_used(
+        const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE])
+{
+	return current_usage(policy, ctx, friend).recipients;
+}
+
+static bool has_local_part(const char *address, const char *local_part)
+{
+	const char *at_sign = strrchr(address, '@');
+
+	return at_sign != NULL &&
+	       bytes_equal(bytes_of(address, (size_t)(at_sign - address)), text_bytes(local_part));
+}
+
+/* Tests for mail that anyone can provoke: bounces, and forwards, which a home sends as its postmaster. */
+static bool is_provoked(const struct outbound_request *request)
+{
+	return !request->is_alert &&
+	       (request->sender[0] == '\0' || has_local_part(request->sender, "postmaster"));
+}
+
+static void charge(struct outbound_policy *policy, struct context *ctx, const struct member *friend,
+        const struct outbound_request *request)
 {
 	struct outbound_usage *usage =
 	        sorted_get_or_insert(&policy->usage, &policy->count, sizeof *usage, friend->key);
 
-	if (!is_current(usage, ctx)) {
-		usage->period_end_ms = ctx->now.wall_ms + LIMIT_PERIOD_MS;
-		usage->recipients = 0;
-	}
-	usage->recipients++;
+	*usage = current_usage(policy, ctx, friend->key);
+	usage->recipients += request->accepted;
+	if (is_provoked(request))
+		usage->provoked += request->accepted;
 	policy->generation++;
 	persist_put(ctx, PERSIST_OUTBOUND_USAGE, bytes_of(friend->key, KEY_SIZE), &usage_schema, usage);
 	/* The quota check needs a recent queue listing, and an empty queue is otherwise rarely listed. */
@@ -133,8 +163,10 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
  * mail.
  */
 static bool is_over_quota(const struct context *ctx, const struct outbound_policy_inputs *inputs,
-        const struct member *friend, bool is_null_sender)
+        const struct member *friend, const struct outbound_request *request)
 {
+	bool is_null_sender = request->sender[0] == '\0';
+	unsigned weight = is_provoked(request) ? 2 : 1; /* stops at half the quota */
 	uint64_t messages = 0, kib = 0;
 
 	for (unsigned i = 0; i < inputs->queue->outbound_count; i++) {
@@ -142,27 +174,39 @@ static bool is_over_quota(const struct context *ctx, const struct outbound_polic
 
 		if (routes_find_owned(inputs->routes, stats->domain, friend->key) != NULL ||
 		        (is_null_sender && strcmp(stats->domain, NULL_SENDER_DOMAIN) == 0)) {
-			messages += stats->count;
-			kib += stats->kib;
+			messages += weight * stats->count;
+			kib += weight * stats->kib;
 		}
 	}
 	return route_policy_is_over_quota(settings_queue_quota(ctx->settings, friend->key), messages, kib);
 }
 
-/* Decides whether `client`, which may be NULL, may send one more message from `sender`. */
+/* At RCPT, the earlier recipients count too, so that a message that doesn't fit is sent in parts. */
+static enum outbound_verdict check_limit(
+        struct outbound_usage usage, unsigned limit, const struct outbound_request *request)
+{
+	uint64_t wanted = (uint64_t)request->accepted + (request->is_data ? 0 : 1);
+
+	if (usage.recipients + wanted > limit + (request->is_alert ? ALERT_ALLOWANCE : 0))
+		return OUTBOUND_LIMIT_REACHED;
+	if (is_provoked(request) && usage.provoked + wanted > (limit + 1) / 2)
+		return OUTBOUND_BOUNCE_LIMIT;
+	return OUTBOUND_OK;
+}
+
+/* Decides whether `client`, which may be NULL, may use this sender and has room for the recipients. */
 static enum outbound_verdict check_client(const struct outbound_policy *policy, const struct context *ctx,
-        const struct outbound_policy_inputs *inputs, const struct member *client, const char *sender)
+        const struct outbound_policy_inputs *inputs, const struct member *client,
+        const struct outbound_request *request)
 {
 	const struct settings *settings = ctx->settings;
-	const struct route *route = find_open_route(inputs->routes, sender);
-	bool is_null_sender = sender[0] == '\0';
-	unsigned used;
+	const struct route *route = find_open_route(inputs->routes, request->sender);
 
 	if (!settings_is_exit(settings) || settings->drain)
 		return OUTBOUND_DISABLED;
 	if (client == NULL)
 		return OUTBOUND_UNKNOWN_KEY;
-	if (is_null_sender) {
+	if (request->sender[0] == '\0') {
 		if (!settings->outbound_bounces)
 			return OUTBOUND_NULL_SENDER;
 		if (!has_open_route(inputs->routes, client))
@@ -170,20 +214,9 @@ static enum outbound_verdict check_client(const struct outbound_policy *policy, 
 	} else if (route == NULL || !route_is_owned_by(route, client->key)) {
 		return OUTBOUND_UNAUTHORIZED_SENDER;
 	}
-	used = outbound_policy_used(policy, ctx, client->key);
-	if (used >= settings->outbound_limit)
-		return OUTBOUND_LIMIT_REACHED;
-	if (is_null_sender && 2 * used >= settings->outbound_limit)
-		return OUTBOUND_BOUNCE_LIMIT;
-	return is_over_quota(ctx, inputs, client, is_null_sender) ? OUTBOUND_OVER_QUOTA : OUTBOUND_OK;
-}
-
-static bool is_probe_sender(const char *sender)
-{
-	const char *at_sign = strrchr(sender, '@');
-
-	return at_sign != NULL &&
-	       bytes_equal(bytes_of(sender, (size_t)(at_sign - sender)), text_bytes(OUTBOUND_PROBE_USER));
+	if (is_over_quota(ctx, inputs, client, request))
+		return OUTBOUND_OVER_QUOTA;
+	return check_limit(current_usage(policy, ctx, client->key), settings->outbound_limit, request);
 }
 
 /* Returns true for a static route or a local domain, whose MX may resolve here to a private address. */
@@ -222,10 +255,14 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 	const struct route *route = find_open_route(routes, request->sender);
 	const struct member *client =
 	        request->pin != NULL ? find_client(inputs->members, request->pin, route) : NULL;
-	enum outbound_verdict verdict = check_client(policy, ctx, inputs, client, request->sender);
-	bool is_probe = is_probe_sender(request->sender);
+	enum outbound_verdict verdict = check_client(policy, ctx, inputs, client, request);
+	bool is_probe = has_local_part(request->sender, OUTBOUND_PROBE_USER);
 	bool is_static = bypasses_mx(ctx, routes, request->recipient);
 
+	if (verdict == OUTBOUND_OK && request->is_data) {
+		charge(policy, ctx, client, request);
+		return OUTBOUND_OK;
+	}
 	if (verdict == OUTBOUND_OK && !is_probe &&
 	        exit_port_test_if_needed(&policy->port, ctx, mail_address_domain(request->recipient).text))
 		return OUTBOUND_TESTING;
@@ -240,7 +277,6 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 	if (request->earlier_recipient[0] != '\0' &&
 	        bypasses_mx(ctx, routes, request->earlier_recipient) != is_static)
 		return OUTBOUND_OTHER_PATH;
-	count_recipient(policy, ctx, client);
 	if (request->sender[0] == '\0' &&
 	        outbound_policy_bounce_helo(routes, client->key, request->helo_name) == BOUNCE_HELO_LITERAL)
 		return is_static ? OUTBOUND_OK_STATIC_LITERAL : OUTBOUND_OK_LITERAL;

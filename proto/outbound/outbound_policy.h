@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Outbound policy: decides whether a friend may send mail to the Internet through this exit (SPEC 8.15). The
- * MTA queries it once per recipient.
+ * MTA queries it for each recipient and again at DATA. Only DATA is charged, so that address verification
+ * probes are free.
  *
  * The client must present a TLS key pinned in a friend's card, the sender's domain must be routed to that
  * friend, and the friend must be within its daily limit and queue quota. Nothing is accepted while outgoing
  * port 25 is blocked.
  *
- * The null sender is only allowed if the operator opts in. Anyone can provoke bounces from a friend's server,
- * so they are cut off at half the daily limit.
+ * The null sender is only allowed if the operator opts in. Anyone can provoke bounces and forwards from a
+ * friend's server, so together they get half of the limit and of the quota. Alerts may slightly exceed the
+ * limit, in order to report that it has been reached.
  *
  * Effects: EFFECT_PERSIST. Log events: EVENT_OUTBOUND_DEFERRED.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -35,7 +37,7 @@ struct outbound_policy_inputs {
 struct outbound_policy {
 	struct outbound_usage *usage; /* sorted by member */
 	unsigned count;
-	uint64_t generation; /* incremented for each recipient counted */
+	uint64_t generation; /* incremented for each message charged */
 	struct exit_port_test port;
 };
 
@@ -46,8 +48,8 @@ void outbound_policy_fini(struct outbound_policy *policy);
 void outbound_policy_restore(struct outbound_policy *policy, struct bytes value);
 
 /*
- * Checks one recipient and counts it if accepted. Probes use the cached port test result and are neither
- * counted nor logged.
+ * Checks one command, and charges the recipients if DATA is accepted. meshd's probes use the cached port test
+ * result and are not logged.
  */
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
         const struct outbound_policy_inputs *inputs, const struct outbound_request *request);

@@ -26,7 +26,7 @@ def ask(build, prefix):
     """Returns a function that sends requests to a policy server, and returns its actions."""
 
     def run(policy, *requests):
-        text = "".join(f"request=smtpd_access_policy\n{request}\n\n" for request in requests)
+        text = "".join(f"protocol_state=RCPT\n{request}\n\n" for request in requests)
         argv = (build.meshd, "--prefix", prefix, "--net", "test", "--policy", policy)
         *answers, rest = sandbox.run(*argv, input=f"{text}sender=unfinished\n").stdout.split("\n\n")
         assert rest == "" and all(answer.startswith("action=") for answer in answers)
@@ -38,11 +38,11 @@ def ask(build, prefix):
 def test_each_outbound_request_is_passed_on_with_its_own_attributes(ask, meshd):
     meshd.answer({"verdict": "permit"})
     first = "ccert_pubkey_fingerprint=AB:0C\nsender=-A=b@luz.test\nsasl_sender=x\nrecipient=c@d.test"
-    second = f"sender={'x' * 5000}@luz.test\npolicy_context=vps.test\ninstance=2"
+    second = f"sender={'x' * 5000}@luz.test\npolicy_context=vps.test\ninstance=2\nhelo_name=luz.test"
     assert ask("outbound", first, second) == 2 * ["meshd_by_mx"]
     assert meshd.calls() == [
-        ["policy", "ab0c", "-A=b@luz.test", "c@d.test", "", ""],
-        ["policy", "", "", "", "vps.test", ""],
+        ["policy", "ab0c", "-A=b@luz.test", "c@d.test", "", "", "0", "RCPT", ""],
+        ["policy", "", "", "", "vps.test", "", "0", "RCPT", "luz.test"],
     ]
 
 
@@ -57,7 +57,7 @@ def test_passes_on_the_last_permitted_recipient_of_the_transaction(ask, meshd):
     requests = [f"instance={instance}\nrecipient={user}" for instance, user in ("1a", "1b", "1c", "2d")]
     actions = [action.split()[0] for action in ask("outbound", *requests)]
     assert actions == ["meshd_by_mx", "452", "meshd_by_mx", "meshd_by_route"]
-    assert [call[-1] for call in meshd.calls()] == ["", "a", "a", ""]
+    assert [call[5:7] for call in meshd.calls()] == [["", "0"], ["a", "1"], ["a", "1"], ["", "0"]]
 
 
 @pytest.mark.parametrize(

@@ -277,6 +277,21 @@ def test_mx_resolving_to_loopback_is_not_a_loop(community):
     assert wait_for_message(community["rosa"], "loopback")["Received-SPF"].startswith("Pass")
 
 
+def test_only_messages_count_and_parallel_sessions_stay_within_the_limit(community):
+    """SPEC 8.15"""
+    limit = exit_of(community)["senders"][0]["used"] + 2
+    community.run("ana", f"meshctl config set outbound_limit {limit}")
+    with session(community) as first, session(community) as second:
+        for client in first, second:
+            client.mail(MARTA)
+            assert [client.rcpt(f"pepe+{tag}@{LUZ}")[0] for tag in "abc"] == [250, 250, 450]
+        assert first.data("Subject: parallel\n\nx\n")[0] == 250
+        assert second.docmd("DATA")[0] == 450
+    assert exit_of(community)["senders"][0]["used"] == limit
+    assert re.match("450 .*daily", submit(community, EXTERNAL_SENDER, "over"))
+    community.run("ana", "meshctl config set outbound_limit 50")
+
+
 def test_undo_exit_keeps_relay(community):
     community.run("ana", "meshctl undo exit; meshctl relay-config")
     wait_until("ana's exit is off", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)

@@ -199,6 +199,20 @@ def test_a_receiver_rejects_everything(community, luz):
     check_until_gone(community, "outbound_bounces")
 
 
+def test_a_flood_of_forwards_stops_neither_our_own_mail_nor_alerts(community, luz):
+    """SPEC 8.15"""
+    community.run("vps", "meshctl config set outbound_limit 30")
+    family = [EXTERNAL_SENDER.replace("@", f"+{number}@") for number in range(40)]
+    luz.run("sendmail", "-f", "spammer@other.example", *family, input=message("forward"))
+    community.wait_for_output("luz", "postqueue -j | grep deferred", "daily")
+    send_by_postfix(community, luz, "after the flood")
+    wait_for_message(community, "after the flood")
+    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    wait_until("the test alert arrives", lambda: "From: meshd" in "".join(community.mail.inbox()), SECONDS, 1)
+    community.run("luz", "meshctl config unset alert_to; postsuper -d ALL")
+    community.run("vps", "meshctl config set outbound_limit 2000")
+
+
 def test_a_suite_resets_relayhost(community, luz):
     luz.sh("postconf -X relayhost; systemctl reload postfix")
     check_for(community, "outbound_stuck/no_smarthost")

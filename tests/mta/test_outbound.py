@@ -63,6 +63,14 @@ class TestOutboundRelay:
         assert session.rcpt(smtp.SENDER)[0] == code
         assert meshd.calls()[-1][:4] == ["policy", certificate.pin, "luz@luz.test", smtp.SENDER]
 
+    @pytest.mark.parametrize("command", ["DATA", "BDAT 0 LAST"])
+    def test_asks_again_before_the_message(self, meshd, session, command):
+        session.mail("luz@luz.test")
+        assert [session.rcpt(f"{user}@far.test")[0] for user in "ab"] == [250, 250]
+        meshd.answer({"verdict": "limit_reached"})
+        assert session.docmd(command)[0] == 450
+        assert meshd.calls()[-1][6:8] == ["2", "DATA"]
+
     def test_passes_mail_for_postmaster_to_the_operator(self, relay, home):
         relay.set_routes(f"rosa.test active {home.address} {home.port} {home.pin}")
         smtp.send("Postmaster", **servers.FROM_INTERNET)

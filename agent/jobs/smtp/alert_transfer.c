@@ -7,6 +7,7 @@
 
 #include "agent/jobs/blocking_io.h"
 #include "proto/outbound/exit_selection.h"
+#include "proto/outbound/outbound_verdict.h"
 #include "proto/util/clock.h"
 #include "store/ingress_relays.h"
 
@@ -36,14 +37,14 @@ static bool open_session(struct smtp_session *session, const struct worker *work
 	const struct endpoint to = {exit->address, RELAY_OUTBOUND_PORT};
 
 	if (smtp_open(session, own->length == to.address.length ? own : NULL, &to, timeout_ms) != SMTP_OK ||
-	        smtp_hello(session, EXIT_HELO_NAME) != SMTP_OK ||
+	        smtp_hello(session, OUTBOUND_ALERT_HELO) != SMTP_OK ||
 	        smtp_starttls_as_member(session, worker->paths) != SMTP_OK)
 		return false;
 	if (memcmp(session->pin, exit->pin, PIN_SIZE) != 0) {
 		session->reply.failure = FAILURE_WRONG_TLS_KEY;
 		return false;
 	}
-	return smtp_hello(session, EXIT_HELO_NAME) == SMTP_OK;
+	return smtp_hello(session, OUTBOUND_ALERT_HELO) == SMTP_OK;
 }
 
 /* Returns the exits in a random order, so that a retry does not spend its time on the same dead ones. */

@@ -191,7 +191,8 @@ static void each_input_sets_the_time(void **state)
 	core_refresh_health(core, a_moment_later());
 	core_set_network(core, a_moment_later(), &(struct network_view){.local4.length = 0});
 	core_log(core, a_moment_later(), &(struct event){.code = EVENT_STARTED});
-	core_outbound_check(core, a_moment_later(), &(struct outbound_request){NULL, "", "", "", ""});
+	core_outbound_check(
+	        core, a_moment_later(), &(struct outbound_request){.sender = "", .recipient = ""});
 	core_report_deferred(core, a_moment_later(), "new.test");
 	core_stop(core, a_moment_later());
 	a_moment_later();

@@ -246,12 +246,13 @@ static void queue_is_reported_on_relay_and_home(void **state)
 static void answers_requests_from_relay_helpers(void **state)
 {
 	(void)state;
-	expect(EVA, "policy", "['00']", "{'verdict': 'disabled'}");
+	expect(EVA, "policy", "['00', '', '', '', '', '1', 'DATA', '']", "{'verdict': 'disabled'}");
 	expect(LUZ, "find", "['eva']", "[{'offers_exit': false, 'exit_addresses': '-'}]");
 	cluster.nodes[EVA].settings.outbound_limit = 5;
 	cluster_configure(EVA);
 	cluster_run(120);
-	expect(EVA, "policy", "['00', 'a@luz.test']", "{'verdict': 'unknown_key'}");
+	expect(EVA, "policy", "['00', 'a@luz.test', '', '', '', '0', 'RCPT', '']",
+	        "{'verdict': 'unknown_key'}");
 	expect(LUZ, "find", "['eva']", "[{'offers_exit': true, 'exit_addresses': ['*']}]");
 	expect(PAZ, "find", "['eva']", "[{'offers_exit': false}]");
 }

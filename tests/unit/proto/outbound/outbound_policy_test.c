@@ -15,12 +15,28 @@ static void allow_outbound(unsigned limit)
 	rig_reload();
 }
 
+static struct outbound_request request_of(const struct person *client, const char *sender)
+{
+	return (struct outbound_request){.pin = client != NULL ? client->card.home.pins[0] : NULL,
+	        .sender = sender,
+	        .recipient = "x@far.test",
+	        .helo_name = "vps.luz.test",
+	        .earlier_recipient = ""};
+}
+
+static enum outbound_verdict check_data(struct outbound_request request, unsigned recipients)
+{
+	request.is_data = true;
+	request.accepted = recipients;
+	return core_outbound_check(rig.core, rig.now, &request);
+}
+
 static enum outbound_verdict check_once(
         const struct person *client, const char *sender, const char *recipient)
 {
-	struct outbound_request request = {
-	        client != NULL ? client->card.home.pins[0] : NULL, sender, recipient, "vps.luz.test", ""};
+	struct outbound_request request = request_of(client, sender);
 
+	request.recipient = recipient;
 	return core_outbound_check(rig.core, rig.now, &request);
 }
 
@@ -33,9 +49,14 @@ static enum outbound_verdict check_to(const struct person *client, const char *s
 	return verdict == OUTBOUND_TESTING ? check_once(client, sender, recipient) : verdict;
 }
 
+/* Sends a message to one recipient, and returns the verdict at RCPT. */
 static enum outbound_verdict check(const struct person *client, const char *sender)
 {
-	return check_to(client, sender, "x@far.test");
+	enum outbound_verdict verdict = check_to(client, sender, "x@far.test");
+
+	if (verdict < OUTBOUND_TESTING)
+		assert_int_equal(check_data(request_of(client, sender), 1), OUTBOUND_OK);
+	return verdict;
 }
 
 /* Returns the domains in the latest port test, each followed by a space. Static storage. */
@@ -134,14 +155,51 @@ static void the_daily_count_survives_a_restart(void **state)
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 }
 
-static void bounces_leave_half_the_limit_for_other_mail(void **state)
+/* SPEC 8.15 */
+static void bounces_and_forwards_share_half_the_limit(void **state)
 {
 	(void)state;
 	rig.settings.outbound_bounces = true;
-	allow_outbound(2);
-	assert_int_equal(check(&luz, ""), OUTBOUND_OK);
-	assert_int_equal(check(&luz, ""), OUTBOUND_BOUNCE_LIMIT);
+	allow_outbound(4);
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+	assert_int_equal(check(&luz, ""), OUTBOUND_OK);
+	assert_int_equal(check(&luz, "postmaster@luz.test"), OUTBOUND_OK);
+	rig_pass(0);
+	rig_restart();
+	assert_int_equal(check(&luz, ""), OUTBOUND_BOUNCE_LIMIT);
+	assert_int_equal(check(&luz, "postmaster@luz.test"), OUTBOUND_BOUNCE_LIMIT);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
+	rig_pass_hours(24);
+	assert_int_equal(check(&luz, ""), OUTBOUND_OK);
+}
+
+/* SPEC 8.15 */
+static void a_few_alerts_may_exceed_the_limit(void **state)
+{
+	struct outbound_request alert = request_of(&luz, "postmaster@luz.test");
+
+	(void)state;
+	allow_outbound(1);
+	assert_int_equal(check(&luz, "postmaster@luz.test"), OUTBOUND_OK);
+	alert.is_alert = true;
+	assert_int_equal(check_data(alert, 5), OUTBOUND_OK);
+	assert_int_equal(check_data(alert, 1), OUTBOUND_LIMIT_REACHED);
+}
+
+/* SPEC 8.15 */
+static void recipients_are_checked_and_charged_at_data(void **state)
+{
+	struct outbound_request request = request_of(&luz, "luz@luz.test");
+
+	(void)state;
+	allow_outbound(3);
+	for (unsigned i = 0; i < 4; i++)
+		assert_int_equal(check_to(&luz, request.sender, request.recipient), OUTBOUND_OK);
+	assert_int_equal(check_data(request, 2), OUTBOUND_OK);
+	assert_int_equal(check_data(request, 2), OUTBOUND_LIMIT_REACHED);
+	request.accepted = 1;
+	assert_int_equal(core_outbound_check(rig.core, rig.now, &request), OUTBOUND_LIMIT_REACHED);
+	assert_int_equal(check_data(request, 1), OUTBOUND_OK);
 }
 
 /* SPEC 8.15 */
@@ -176,6 +234,11 @@ static void deferred_outbound_mail_counts_against_the_quota(void **state)
 	rig_pass(2 * MINUTE_MS);
 	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OVER_QUOTA);
 	assert_int_equal(check(&paz, "paz@paz.test"), OUTBOUND_OK);
+
+	rig.world.leaving.count = 1;
+	rig_pass(2 * MINUTE_MS);
+	assert_int_equal(check(&luz, "postmaster@luz.test"), OUTBOUND_OVER_QUOTA);
+	assert_int_equal(check(&luz, "luz@luz.test"), OUTBOUND_OK);
 
 	rig.world.leaving = (struct queue_stats){.domain = NULL_SENDER_DOMAIN, .count = 1, .kib = 1024};
 	rig_pass(2 * MINUTE_MS);
@@ -313,7 +376,8 @@ static void report_covers_only_that_friends_mail(void **state)
 	assert_int_equal(rig_sent(&luz, MESSAGE_EXIT_STATUS).exit.limit, 0);
 }
 
-UNIT_MAIN(RIG_TEST(the_daily_count_survives_a_restart), RIG_TEST(bounces_leave_half_the_limit_for_other_mail),
+UNIT_MAIN(RIG_TEST(the_daily_count_survives_a_restart), RIG_TEST(bounces_and_forwards_share_half_the_limit),
+        RIG_TEST(a_few_alerts_may_exceed_the_limit), RIG_TEST(recipients_are_checked_and_charged_at_data),
         RIG_TEST(only_the_owner_of_the_helo_name_sends_bounces_under_it),
         RIG_TEST(deferred_outbound_mail_counts_against_the_quota),
         RIG_TEST(a_probe_is_neither_counted_nor_logged), RIG_TEST(static_route_overrides_mx),
