@@ -92,6 +92,7 @@ enum exit_status command_queue_list(struct cli *cli);
 enum exit_status command_queue_hold(struct cli *cli);
 enum exit_status command_queue_release(struct cli *cli);
 enum exit_status command_queue_flush(struct cli *cli);
+enum exit_status command_queue_delete(struct cli *cli);
 enum exit_status command_queue_forward(struct cli *cli);
 enum exit_status command_quarantine_list(struct cli *cli);
 enum exit_status command_quarantine_show(struct cli *cli);

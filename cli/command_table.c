@@ -97,6 +97,13 @@ const struct command command_table[] = {
 		.examples = {"queue flush ana"},
 	},
 	{
+		.name = "queue delete", .run = command_queue_delete, .group = GROUP_MAIL,
+		.synopsis = N_("SENDER"), .min_arguments = 1, .max_arguments = 1,
+		.summary = N_("delete a sender's outbound mail at this exit"),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
+		.examples = {"queue delete pepe@ana.example", "queue delete ana"},
+	},
+	{
 		.name = "queue forward", .run = command_queue_forward, .group = GROUP_MAIL,
 		.synopsis = N_("NAME"), .min_arguments = 1, .max_arguments = 1,
 		.summary = N_("send a former friend's queued mail to their current MX"),

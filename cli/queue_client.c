@@ -7,12 +7,32 @@
 
 #include "cli/commands/query.h"
 #include "cli/render/text.h"
-#include "proto/wire/queued_message.h"
 
 enum {
 	POLL_INTERVAL_MS = 200,
 	POLLS_MAX = 100, /* 20 s in total: relays rate-limit listings, and long queues are slow to list */
 };
+
+bool queue_read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
+{
+	size_t length = strlen(typed);
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	const char *at_sign;
+
+	if (length > 2 && typed[0] == '<' && typed[length - 1] == '>') {
+		typed++;
+		length -= 2;
+	}
+	if (length >= QUEUED_ADDRESS_SIZE - 1)
+		length = 0;
+	snprintf(out, QUEUED_ADDRESS_SIZE, "%s%.*s", strchr(typed, '@') == NULL ? "@" : "", (int)length,
+	        typed);
+	at_sign = strrchr(out, '@');
+	if (at_sign != NULL && listing_address_is_valid(text_bytes(out)) && strchr(at_sign, '.') != NULL)
+		return read_domain(at_sign + 1, domain);
+	fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not an email address or a domain"), typed);
+	return false;
+}
 
 static bool is_pending(const json_t *queues)
 {

@@ -6,6 +6,13 @@
 #pragma once
 
 #include "cli/cli.h"
+#include "proto/wire/queued_message.h"
+
+/*
+ * Parses an address (angle brackets are optional) or a domain (a leading "@" is optional). A domain becomes
+ * "@DOMAIN". Prints an error for invalid input.
+ */
+bool queue_read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE]);
 
 /*
  * Requests the queued messages from or to `address` (all if NULL) and waits up to 20 s for the responses.

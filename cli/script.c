@@ -275,7 +275,7 @@ static json_t *run_for_json(const char *const *argv, const char *input, bool rep
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &result))
 		answer = json_loads(result.output, 0, NULL);
 	if (answer == NULL && reports_errors)
-		fail("", "%s", result.message);
+		fail(geteuid() != 0 ? _("Run this command as root.") : "", "%s", result.message);
 	free(result.output);
 	return answer;
 }
@@ -296,18 +296,4 @@ json_t *script_query_driver(const struct cli *cli, const char *verb, const char 
 	const char *const argv[] = {driver.text, verb, cli->paths.var, cli->paths.etc, NULL};
 
 	return run_for_json(argv, input, true);
-}
-
-enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input)
-{
-	struct path driver = script_path("relay/driver");
-	const char *const argv[] = {driver.text, verb, cli->paths.var, cli->paths.etc, NULL};
-
-	if (access(driver.text, X_OK) != 0)
-		return fail_file(driver.text);
-	if (run_program(argv, input))
-		return EXIT_OK;
-	/* The driver has already printed the cause and any suggested fix. */
-	return fail(geteuid() != 0 ? _("Run this command as root.") : "", _("relay operation \"%s\" failed"),
-	        verb);
 }

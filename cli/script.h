@@ -45,10 +45,10 @@ enum exit_status script_run_with_input(const struct cli *cli, const struct confi
 pid_t script_attach(const struct cli *cli, const struct config *config, const char *name,
         const char *const *arguments, int *socket);
 
-/* Runs the relay driver's `verb` (doc/dev/new-mail-server.md) with `input` as standard input. */
-enum exit_status script_run_driver(const struct cli *cli, const char *verb, const char *input);
-
-/* Like script_run_driver(), but returns a new reference to the JSON result, or NULL on error. */
+/*
+ * Runs the relay driver's `verb` (doc/dev/new-mail-server.md) with `input` as standard input. Returns a new
+ * reference to the JSON result, or prints an error and returns NULL.
+ */
 json_t *script_query_driver(const struct cli *cli, const char *verb, const char *input);
 
 /*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * `meshctl queue`: lists queued mail, and holds, releases or flushes it by member or domain.
+ * `meshctl queue`: lists queued mail, and holds, releases, flushes or deletes it by member or domain.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -97,22 +97,55 @@ static bool confirm_release(const struct cli *cli, const char *request)
 	       confirm(_("Release the mail now?"), _("To go ahead anyway, add --yes."));
 }
 
-static enum exit_status run_queue_action(const struct cli *cli, const char *action, char *name)
+static bool confirm_deletion(const struct cli *cli, const char *request)
 {
-	struct job_request request = {.type = JOB_FLUSH}; /* hold and release take the same request */
-	enum exit_status status = add_domains(cli, name, &request.domains);
-	char *input = codec_encode_request(&request);
+	(void)request;
+	return cli_option(cli, "--yes") != NULL ||
+	       confirm(_("Delete this sender's queued outbound mail, without notifying anyone?"),
+	               _("To go ahead anyway, add --yes."));
+}
 
-	if (status == EXIT_OK && strcmp(action, "release") == 0 && !confirm_release(cli, input))
-		status = EXIT_FAILED;
-	if (status == EXIT_OK)
-		status = script_run_driver(cli, action, input);
-	if (status == EXIT_OK)
-		print("%s\n", _("Done. To see the queue, run:\n"
-		                "  meshctl queue"));
+struct queue_action {
+	const char *verb;    /* of the relay's driver */
+	const char *heading; /* introduces the number of messages affected */
+	bool (*confirm)(const struct cli *cli, const char *request); /* may be NULL */
+	bool takes_sender;
+};
+
+static const struct queue_action holding = {.verb = "hold", .heading = N_("Messages put on hold")};
+static const struct queue_action releasing = {"release", N_("Messages released"), confirm_release, false};
+static const struct queue_action flushing = {.verb = "retry", .heading = N_("Messages being retried")};
+static const struct queue_action deleting = {
+        "delete-outbound", N_("Messages deleted"), confirm_deletion, true};
+
+/* Selects the mail of the member, domain or sender that the command names. Prints any error. */
+static enum exit_status select_mail(const struct cli *cli, bool takes_sender, struct job_request *request)
+{
+	char *name = cli->argv[0];
+
+	if (!takes_sender || strchr(name, '@') == NULL)
+		return add_domains(cli, name, &request->domains);
+	return queue_read_address(name, request->listed_address) ? EXIT_OK : EXIT_FAILED;
+}
+
+static enum exit_status run_queue_action(const struct cli *cli, const struct queue_action *action)
+{
+	struct job_request request = {.type = JOB_LIST_MESSAGES}; /* the actions take the same request */
+	enum exit_status status = select_mail(cli, action->takes_sender, &request);
+	char *input = codec_encode_request(&request);
+	json_t *counts = NULL;
+
+	if (status == EXIT_OK && (action->confirm == NULL || action->confirm(cli, input)))
+		counts = script_query_driver(cli, action->verb, input);
 	free(input);
 	job_request_fini(&request);
-	return status;
+	if (counts == NULL)
+		return status == EXIT_OK ? EXIT_FAILED : status;
+	print(_("%s: %lld inbound, %lld outbound. To see the queue, run:\n"
+	        "  meshctl queue\n"),
+	        _(action->heading), field_integer(counts, "inbound"), field_integer(counts, "outbound"));
+	print_json(counts);
+	return EXIT_OK;
 }
 
 /* Marks each blocked member with this name or key as released. Returns true if there is one. */
@@ -156,7 +189,7 @@ static enum exit_status release(const struct cli *cli, char *name)
 	if (status != EXIT_OK)
 		return status;
 	if (is_friend || !is_blocked)
-		return run_queue_action(cli, "release", name);
+		return run_queue_action(cli, &releasing);
 	print(_("Done. Mail queued for %s is being delivered.\n"), name);
 	return EXIT_OK;
 }
@@ -208,7 +241,7 @@ enum exit_status command_queue_list(struct cli *cli)
 
 enum exit_status command_queue_hold(struct cli *cli)
 {
-	return run_queue_action(cli, "hold", cli->argv[0]);
+	return run_queue_action(cli, &holding);
 }
 
 enum exit_status command_queue_release(struct cli *cli)
@@ -218,5 +251,10 @@ enum exit_status command_queue_release(struct cli *cli)
 
 enum exit_status command_queue_flush(struct cli *cli)
 {
-	return run_queue_action(cli, "flush", cli->argv[0]);
+	return run_queue_action(cli, &flushing);
+}
+
+enum exit_status command_queue_delete(struct cli *cli)
+{
+	return run_queue_action(cli, &deleting);
 }

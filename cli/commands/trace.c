@@ -225,31 +225,6 @@ static void sort_by_time(json_t *list)
 	}
 }
 
-/*
- * Parses an address (angle brackets are optional) or a domain (a leading "@" is optional). A domain becomes
- * "@DOMAIN". Prints an error for invalid input.
- */
-static bool read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
-{
-	size_t length = strlen(typed);
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	const char *at_sign;
-
-	if (length > 2 && typed[0] == '<' && typed[length - 1] == '>') {
-		typed++;
-		length -= 2;
-	}
-	if (length >= QUEUED_ADDRESS_SIZE - 1)
-		length = 0;
-	snprintf(out, QUEUED_ADDRESS_SIZE, "%s%.*s", strchr(typed, '@') == NULL ? "@" : "", (int)length,
-	        typed);
-	at_sign = strrchr(out, '@');
-	if (at_sign != NULL && listing_address_is_valid(text_bytes(out)) && strchr(at_sign, '.') != NULL)
-		return read_domain(at_sign + 1, domain);
-	fail_as(ERROR_INVALID_VALUE, "", _("\"%s\" is not an email address or a domain"), typed);
-	return false;
-}
-
 static enum exit_status collect(const struct cli *cli, struct trace *trace)
 {
 	json_t *queues = NULL;
@@ -270,7 +245,7 @@ enum exit_status command_trace(struct cli *cli)
 	struct trace trace = {.paths = &cli->paths};
 	enum exit_status status;
 
-	if (!read_address(cli->argv[0], trace.address))
+	if (!queue_read_address(cli->argv[0], trace.address))
 		return EXIT_USAGE;
 	if (since != NULL && !since_parse(since, time(NULL), &trace.since))
 		return fail_as(ERROR_INVALID_VALUE, "",

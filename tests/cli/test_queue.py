@@ -42,7 +42,8 @@ def driver(server):
         f"""#!/bin/sh
         [ "$1" != count-overdue ] || exec echo '{{"count":' "$(grep -c overdue.example)" '}}'
         echo "$1 $(cat)" >>{log}
-        ! grep -q fails.example {log}
+        ! grep -q fails.example {log} || {{ echo "postsuper failed" >&2; exit 1; }}
+        echo '{{"inbound": 2, "outbound": 3}}'
         """,
     )
     calls = lambda: (line.split(" ", 1) for line in log.read_text().splitlines())  # noqa: E731
@@ -107,11 +108,11 @@ def test_member_name_expands_to_its_valid_routed_domains(server, daemon, driver)
         assert "no member matches ana" in server.refuses("queue", "flush", "ana")
     assert "meshd is not" in server.fails("queue", "flush", "ana", status=EXIT_NO_DAEMON)
     daemon.answer_to("routes", [{"domain": domain, "member": member} for domain, member in routes.items()])
-    assert server.ok("queue", "flush", "ana").startswith("Done.")
+    assert server.ok("queue", "flush", "ana").startswith("Messages being retried: 2 inbound, 3 outbound.")
     server.refuses("queue", "hold", "a..example")
     output = server.fails("queue", "release", "fails.example")
-    assert 'relay operation "release" failed' in output and "Done" not in output
-    assert driver() == [("flush", "a.example", "b.example"), ("release", "fails.example")]
+    assert "postsuper failed" in output and "released" not in output
+    assert driver() == [("retry", "a.example", "b.example"), ("release", "fails.example")]
 
 
 def test_release_covers_blocked_member_and_friend_with_same_name(server, daemon, driver, key_line_of):
@@ -126,6 +127,14 @@ def test_release_covers_blocked_member_and_friend_with_same_name(server, daemon,
     daemon.answer_to("routes", [{"domain": "a.example", "member": ANA}])
     server.ok("queue", "release", "ana")
     assert driver() == [("release", "a.example")]
+
+
+def test_deleting_asks_first(server, driver):
+    assert "--yes" in server.fails("queue", "delete", "pepe@a.example")
+    server.refuses("queue", "delete", "--yes", "pepe@")
+    assert driver() == []
+    assert server.json("queue delete --yes a.example")["outbound"] == 3
+    assert driver() == [("delete-outbound", "a.example")]
 
 
 def test_releasing_overdue_mail_asks_first(server, driver):

@@ -61,10 +61,12 @@ def test_doctor_and_undo_get_the_settings_and_their_argument(server):
 
 def test_queue_runs_the_relays_driver(server):
     log = server.prefix / "log"
-    server.stub_script("relay/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\n')
+    server.stub_script("relay/driver", f'#!/bin/sh\necho "$@" >{log}\ncat >>{log}\necho {{}}\n')
     server.ok("queue", "hold", "Rosa.Example")
     var = server.prefix / "var/lib/meshd/libre"
-    assert log.read_text() == f"hold {var} {server.etc}\n" + '{"domains":["rosa.example"]}\n'
+    assert (
+        log.read_text() == f"hold {var} {server.etc}\n" + '{"domains":["rosa.example"],"listed_address":""}\n'
+    )
 
 
 @pytest.fixture

@@ -15,6 +15,7 @@ import pytest
 from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound_setup import SETUP
 from tests.support import dnssec, schema
+from tests.support.build import SOURCE
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
@@ -168,7 +169,7 @@ def test_reports_mail_stuck_on_exit(community, luz):
     community["vps"].sh("meshctl check")
     assert "Try again later" in community.wait_for_details("luz", "Mail to 1 recipient has been stuck")
     community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
-    community["vps"].sh(f"postqueue -c /etc/meshd-relay/{NET} -f")
+    assert " 1 outbound" in community["vps"].sh("meshctl queue flush luz")
     wait_for_message(community, "stuck")
 
 
@@ -211,6 +212,33 @@ def test_a_flood_of_forwards_stops_neither_our_own_mail_nor_alerts(community, lu
     wait_until("the test alert arrives", lambda: "From: meshd" in "".join(community.mail.inbox()), SECONDS, 1)
     community.run("luz", "meshctl config unset alert_to; postsuper -d ALL")
     community.run("vps", "meshctl config set outbound_limit 2000")
+
+
+def test_the_documented_steps_delete_only_the_spam(community, luz):
+    entry = (SOURCE / "doc/troubleshooting.md").read_text().partition("## A stolen password")[2]
+    hold, at_home, clean_up = re.findall(r"(?:^    .*\n)+", entry, re.M)[:3]
+    vps, stolen = community["vps"], f"pepe@{LUZ}"
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    for sender, subject in (stolen, "spam"), (stolen, "spam"), ("<>", "vacation"), (MARTA, "genuine"):
+        luz.run("sendmail", "-i", "-f", sender, EXTERNAL_SENDER, input=signed_message(luz, subject))
+    wait_until("all are deferred", lambda: community.queue("vps").count('"outbound: ') == 4, SECONDS, 1)
+    luz.sh(f"systemctl stop {INGRESS}")
+    luz.run("sendmail", "-f", stolen, EXTERNAL_SENDER, input=message("spam"))
+    with community.external.network(), smtplib.SMTP(vps.public, 25, "list.example", SECONDS) as client:
+        client.sendmail(stolen, MARTA, message("inbound from the same sender"))
+    community.wait_for_output("luz", "postqueue -j", '"deferred"')
+
+    assert re.search("hold: [1-9] inbound, 4 outbound", vps.sh(hold))  # test messages are inbound too
+    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    assert " 0 outbound" in vps.sh("meshctl queue flush luz")
+    luz.sh(f"{at_home}systemctl start {INGRESS}")
+    assert stolen not in luz.sh("postqueue -j")
+    vps.sh(f"find /var/spool/meshd-relay/{NET}/defer -type f -delete")  # as if nothing had been tried yet
+    output = vps.sh(clean_up.replace("delete", "delete --yes"))
+    assert re.search("deleted: 0 inbound, 2 outbound.*released: [1-9] inbound, 2 outbound", output, re.S)
+    wait_for_message(community, "genuine")
+    community.wait_for_output("luz", "grep -rh ^Subject /var/home/marta", "inbound from the same sender")
+    assert "Subject: spam" not in "".join(community.mail.inbox())
 
 
 def test_a_suite_resets_relayhost(community, luz):

@@ -44,7 +44,7 @@ class TestPostfixQueue:
             request.write_text(json.dumps({"domains": domains}))
             options = "--slurpfile", "request", request, "--arg", "output", output, "--arg", "routes", routes
             lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
-            return json.loads(lines[0]) if lines and output != "ids" else lines
+            return json.loads(lines[0]) if lines and output != "directions" else lines
 
         return read
 
@@ -82,7 +82,12 @@ class TestPostfixQueue:
         assert listed("luz.test") == [("A", True), ("C", True)]
         assert listed("sol.test") == [("B", False)]
         assert listed("luz.test", "sol.test") == [("A", True), ("B", False), ("C", True), ("D", True)]
-        assert read(text, "ids") == ["B"]
+        assert read(text, "directions") == [
+            "A deferred false true",
+            "B deferred true false",
+            "C deferred false unsure",
+            "D deferred false unsure",
+        ]
         stuck, bounces = read(text, "outbound")
         assert (bounces["domain"], bounces["count"]) == ("null-sender.invalid", 1)
         assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
@@ -104,7 +109,13 @@ class TestPostfixQueue:
         assert (home["stuck"]["times_s"], home["others"]["times_s"]) == ([1, 2], [3, 4])
 
     def test_lists_each_message_once(self, read):
-        assert read(listing("postfix-3.7.json"), "ids") == ["0417A63", "4E76D68", "53A5B56", "A46DF5E"]
+        lines = read(2 * listing("postfix-3.7.json"), "directions")
+        assert [line.split()[0] for line in lines if " true " in line] == [
+            "0417A63",
+            "4E76D68",
+            "53A5B56",
+            "A46DF5E",
+        ]
 
     def test_reads_an_empty_queue(self, read):
         assert read("") == []

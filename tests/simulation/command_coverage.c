@@ -24,6 +24,7 @@ static const struct use {
         {"queue hold", .incident = "hold-queue"},
         {"queue release", .incident = "release-blocked"},
         {"queue flush", .incident = "flush-queue"},
+        {"queue delete", .reason = "outbound mail is not modeled"},
         {"queue forward", .incident = "forward-queue"},
         {"quarantine show", .reason = ONLY_READS},
         {"quarantine release", .reason = NO_QUARANTINE},

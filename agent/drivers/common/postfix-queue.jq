@@ -13,8 +13,8 @@
 #   home           the `domains`, `stuck` and `others` fields of list-home-queue
 #   home-outbound  like outbound, but for any sender, counted under the first domain
 #   messages       the result of list-messages; includes outbound mail if ROUTES is given
-#   ids            queue IDs
-#   deferred-ids   queue IDs in the deferred queue only
+#   directions     a line for each message to or from these domains; see `directions`
+#   deferred-ids   the queue IDs of deferred inbound mail
 #   held-ages      the age of each held message, in seconds
 #
 # Unknown fields are ignored. A missing or mistyped required field is an error, because an unparsable listing
@@ -101,6 +101,7 @@ def recipient_bytes:
 # sender maps to NULL_SENDER_DOMAIN.
 def sending_domain($message):
 	select(.delay_reason != null
+		or ($message.queue_name == "hold" and $output == "outbound")
 		or ($message.queue_name == "active" and now - $message.arrival_time > 60))
 	| select([counted_domain] | length == 0)
 	| if $message.sender == "MAILER-DAEMON" and is_marked_outbound then "null-sender.invalid"
@@ -188,6 +189,23 @@ def listed_messages:
 	+ if $is_outbound then {is_outbound: true} else {} end
 	| select($listed_address == "" or any(.sender, .recipient; is_listed_address));
 
+# Prints "ID QUEUE INBOUND OUTBOUND". The last two are true or false, but OUTBOUND is "unsure" if only the queue
+# file can tell: a message is unmarked until it is deferred, and a bounce has no sender domain.
+def directions:
+	(.sender // "") as $sender
+	| ($sender == "MAILER-DAEMON") as $is_bounce
+	| (if $listed_address != "" then $sender | is_listed_address
+		else $is_bounce or $is_wanted[$sender | domain_of]
+		end) as $may_be_sender
+	| (if $may_be_sender | not then false
+		elif any(.recipients[]; is_marked_outbound) and ($is_bounce | not) then true
+		elif any(.recipients[] | select(.delay_reason); counted_domain) then false
+		else "unsure"
+		end) as $is_outbound
+	| any(.recipients[]; counted_domain) as $is_inbound
+	| select($is_inbound or $is_outbound)
+	| "\(.queue_id) \(.queue_name) \($is_inbound) \($is_outbound)";
+
 # Ignores mail for root, which many servers accept but can't deliver, and which cron keeps sending.
 def is_stuck:
 	(.queue_name == "hold" or any(.recipients[]; .delay_reason) or now - .arrival_time > 60)
@@ -211,8 +229,8 @@ elif $output == "home" then
 		stuck: map(select(is_stuck)) | arrival_times,
 		others: map(select(is_stuck | not)) | arrival_times
 	}
-elif $output == "ids" then
-	[inputs | entries | .id] | unique[]
+elif $output == "directions" then
+	[inputs | checked_message] | unique_by(.queue_id)[] | directions
 elif $output == "deferred-ids" then
 	[inputs | entries | select(.is_deferred).id] | unique[]
 elif $output == "held-ages" then
