@@ -164,6 +164,8 @@ static const struct field queue_stats_fields[] = {
         FIELD(FIELD_UINT, struct queue_stats, reply_code, REPLY_CODE_MAX, .is_optional = true),
         REASON_FIELD(struct queue_stats, reason),
         FIELD(FIELD_UINT, struct queue_stats, oldest_unheld_s, UINT32_MAX, .is_optional = true),
+        FIELD(FIELD_UINT, struct queue_stats, policy_count, UINT32_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct queue_stats, policy_oldest_s, UINT32_MAX, .is_appended = true),
 };
 const struct schema queue_stats_schema = {
         SCHEMA(struct queue_stats, queue_stats_fields), .is_valid = are_valid_stats};
@@ -371,6 +373,7 @@ static const struct field alert_request_fields[] = {
         FIELD(FIELD_NAMES, struct alert_request, subjects, 0),
         KEYWORD_FIELD(struct alert_request, kind, alert_kind_names),
         FIELD(FIELD_FLAG, struct alert_request, wants_local_copy, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct alert_request, may_be_deferred, 0, .is_appended = true),
 };
 static const struct schema alert_request_schema = {
         SCHEMA(struct alert_request, alert_request_fields), .is_valid = has_subject};

@@ -228,9 +228,11 @@ struct queue_stats {
 	uint64_t kib;     /* total size */
 	int64_t oldest_s; /* when the oldest message arrived (Unix time) */
 	enum deferral deferral;
-	int64_t oldest_unheld_s; /* if DEFERRAL_HELD: arrival of the oldest unheld message, or 0 */
-	uint16_t reply_code;     /* if DEFERRAL_REPLY: 400 to 599 */
-	struct reason reason;    /* the reply or the MTA's message; may be "" */
+	int64_t oldest_unheld_s;  /* if DEFERRAL_HELD: arrival of the oldest unheld message, or 0 */
+	uint16_t reply_code;      /* if DEFERRAL_REPLY: 400 to 599 */
+	struct reason reason;     /* the reply or the MTA's message; may be "" */
+	uint32_t policy_count;    /* at an exit: recipients deferred for policy reasons, as in `reason` */
+	uint32_t policy_oldest_s; /* when the oldest of those arrived (Unix time) */
 };
 
 /*
@@ -394,6 +396,7 @@ struct alert_request {
 	struct domain_list subjects; /* local domains and warning names; empty only for ALERT_TEST */
 	/* If it can't be sent, mail it to our postmaster. The job then fails with FAILURE_POSTMASTER_ONLY. */
 	bool wants_local_copy;
+	bool may_be_deferred; /* it may get stuck at the exit, so send that copy even if it was mailed */
 };
 
 /* --- JOB_OUTAGE_NOTICE --- */

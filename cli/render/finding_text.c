@@ -218,6 +218,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	json_object_set_new(values, "if domain", json_boolean(!field_equals(finding, "domain", "")));
 	json_object_set_new(values, "if pool", json_boolean(!field_equals(finding, "pool", "")));
 	json_object_set_new(values, "if exit", json_boolean(find_by_field(exits, "name", member) != NULL));
+	json_object_set_new(values, "if detail", json_boolean(!field_equals(finding, "detail", "")));
 	json_object_set_new(values, "if no_detail", json_boolean(field_equals(finding, "detail", "")));
 	json_object_set_new(values, "if removable", json_boolean(field_flag(finding, "is_removable")));
 	json_object_set_new(values, "if keep", json_boolean(!field_flag(finding, "is_removable")));
@@ -236,7 +237,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"vpn_address", "public_address"};
+	static const char *const from_view[] = {"name", "vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_word(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *domain = field_text(finding, "domain");

@@ -21,6 +21,7 @@
  *   {since}        the finding's age, such as "5min ago"
  *   {expired}      when a signature or message expires, in local time; {time} is the current time
  *   {mx} {vpn_address} {public_address} {port}         this server's MX name, addresses and ingress port
+ *   {name}         this server's name
  *   {home}         the `home` setting, without pins; {home_host} and {home_port} are its parts
  *   {mta_unit}     the mail server's systemd unit
  *   {path}         the ingress directory, unless a fact overrides it
@@ -35,7 +36,7 @@
  *   smarthost      outbound mail is set up
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address
- *   count          the finding has this field; likewise domain and pool
+ *   count          the finding has this field; likewise detail, domain and pool
  *   exit           {member} is one of our exits
  *   no_detail      the finding has no detail
  *   auto_address   `public_address auto` would work: the VPN is managed and this server is not a publisher

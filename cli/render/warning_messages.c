@@ -176,9 +176,31 @@ const struct message_template warning_templates[] = {
                 .code = "exit_fails",
                 .detail = "at_limit",
                 .text = N_("Your exit {member} reports that you have reached its daily limit. Unless another "
-                           "exit accepts it, outbound mail waits on your mail server until tomorrow. "
-                           "{member} can raise the limit with:\n"
+                           "exit accepts it, outbound mail waits on your mail server. A backlog can take "
+                           "days to clear, and may bounce first. Make sure that it isn't spam, then raise "
+                           "the limit on {member}:\n"
                            "  {remote}meshctl setup exit NUMBER"),
+        },
+        {
+                .code = "outbound_delayed",
+                .detail = "held",
+                .text = N_("Your exit {member} has put some of your outbound mail on hold. It is neither "
+                           "delivered nor bounced until the operator releases it."),
+        },
+        {
+                .code = "outbound_delayed",
+                .headline = N_("outbound mail is delayed at {member}"),
+                .text = N_("Your exit {member} reports that a receiver has been deferring your mail for "
+                           "hours, for policy reasons. This affects {recipients}."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("The exit retries for five days, then bounces the mail."),
+                .remedy = N_("Make sure that the waiting mail isn't spam:\n"
+                             "  meshctl queue\n"
+                             "{if no_detail}Follow any advice in the reply, and check DKIM and the exit's "
+                             "PTR record. A new address may need days of light traffic to earn trust.\n"
+                             "To send the mail now, on {member}, run:\n"
+                             "{if no_detail}  {remote}meshctl queue flush {name}\n"
+                             "{if detail}  {remote}meshctl queue release {name}"),
         },
         {
                 .code = "exit_needs_attention",

@@ -326,7 +326,7 @@ static bool can_end_unfixed(const struct alert *alert)
 		return true;
 	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
 	       code == FINDING_DOMAIN_UNCLAIMED || code == FINDING_BLOCKED_MAIL_ON_HOLD ||
-	       code == FINDING_FRIEND_LEFT;
+	       code == FINDING_FRIEND_LEFT || code == FINDING_OUTBOUND_DELAYED;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
@@ -380,6 +380,7 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 		if (!alert->is_in_request)
 			continue;
 		batch->wants_local_copy |= wants_local_copy(alert);
+		batch->may_be_deferred |= finding_code_named(name.text) == FINDING_OUTBOUND_DELAYED;
 		if (strcmp(name.text, previous.text) != 0)
 			domain_list_add(&batch->subjects, text_bytes(name.text));
 		previous = name;

@@ -4,7 +4,8 @@
 #include "proto/outbound/bounces.h"
 
 enum {
-	STUCK_WARNING_S = 3600,       /* longer than greylisting takes */
+	STUCK_NOTE_S = 3600,          /* longer than greylisting usually takes */
+	POLICY_WARNING_S = 4 * 3600,  /* six attempts; greylisting uses the same status codes */
 	FAILURE_THRESHOLD = 3,        /* consecutive deferrals or failed logins at the smarthost port */
 	FAILURES_RECENT_S = 7 * 3600, /* Exim retries at least every 6 hours */
 };
@@ -204,11 +205,14 @@ static void check_port(struct warning_scan *scan)
 static void check_report(
         struct warning_scan *scan, const uint8_t key[KEY_SIZE], const struct exit_report *report)
 {
-	int64_t waited_s = scan->ctx->now.wall_ms / 1000 - report->stuck_oldest_s;
+	int64_t now_s = scan->ctx->now.wall_ms / 1000;
 
-	if (reports_wrong_names(report)) {
+	if (report->policy_count > 0 && now_s - report->policy_oldest_s >= POLICY_WARNING_S) {
+		warning_add(scan, FINDING_OUTBOUND_DELAYED, key, &report->stuck_reason)->count =
+		        report->policy_count;
+	} else if (reports_wrong_names(report)) {
 		warning_add(scan, FINDING_EXIT_NEEDS_ATTENTION, key, NULL)->detail = "names";
-	} else if (report->stuck > 0 && waited_s >= STUCK_WARNING_S) {
+	} else if (report->stuck > 0 && now_s - report->stuck_oldest_s >= STUCK_NOTE_S) {
 		struct finding *finding =
 		        warning_add(scan, FINDING_EXIT_NEEDS_ATTENTION, key, &report->stuck_reason);
 
@@ -221,7 +225,10 @@ static void check_exit(struct warning_scan *scan, unsigned index)
 {
 	const struct exit_health health = outbound_exit(scan->ctx, scan->inputs, index);
 	const bool is_refused = health.probe != NULL && !health.probe->is_accepted;
+	const bool has_held_mail = health.report != NULL && health.report->has_held_mail;
 
+	if (has_held_mail)
+		warning_add(scan, FINDING_OUTBOUND_DELAYED, health.key, NULL)->detail = "held";
 	if (health.key == NULL) {
 		struct finding *finding = warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL);
 
@@ -230,7 +237,7 @@ static void check_exit(struct warning_scan *scan, unsigned index)
 	} else if (health.state == EVIDENCE_BROKEN) {
 		warning_add(scan, FINDING_EXIT_FAILS, health.key, is_refused ? &health.probe->reply : NULL)
 		        ->detail = health.problem;
-	} else if (health.report != NULL) {
+	} else if (health.report != NULL && !has_held_mail) {
 		check_report(scan, health.key, health.report);
 	}
 }
@@ -313,11 +320,24 @@ static bool is_any_spf_unknown(const struct context *ctx)
 	return false;
 }
 
+static bool may_have_stuck_mail(const struct context *ctx, const struct health_inputs *inputs)
+{
+	for (unsigned i = 0; i < ctx->settings->exit_count; i++) {
+		const struct exit_report *report = outbound_exit(ctx, inputs, i).report;
+
+		if (report == NULL || report->stuck > 0)
+			return true;
+	}
+	return false;
+}
+
 bool outbound_lacks_evidence(
         const struct context *ctx, const struct health_inputs *inputs, enum finding_code code)
 {
 	if (code == FINDING_SPF_LACKS_EXIT || code == FINDING_SPF_LISTS_FORMER_EXIT)
 		return is_any_spf_unknown(ctx);
+	if (code == FINDING_OUTBOUND_DELAYED) /* Postfix forgets the reason during each retry */
+		return may_have_stuck_mail(ctx, inputs);
 	if (ctx->settings->exit_count == 0)
 		return false;
 	const struct smarthost_status *port = port_of(inputs);

@@ -23,6 +23,25 @@ static void add_usage(struct exit_report *report, const struct context *ctx, con
 		report->used += outbound_policy_used(inputs->policy, ctx, ctx->settings->friends[i].key);
 }
 
+/* Adds one sender domain. The reason is that of the oldest policy deferral, or else of the oldest mail. */
+static void add_stuck_domain(struct exit_report *report, const struct queue_stats *stats)
+{
+	bool is_oldest = report->stuck == 0 || stats->oldest_s < report->stuck_oldest_s;
+	bool is_oldest_by_policy =
+	        stats->policy_count > 0 &&
+	        (report->policy_count == 0 || stats->policy_oldest_s < report->policy_oldest_s);
+
+	if (is_oldest)
+		report->stuck_oldest_s = (uint32_t)stats->oldest_s;
+	if (is_oldest_by_policy)
+		report->policy_oldest_s = stats->policy_oldest_s;
+	if (is_oldest_by_policy || (is_oldest && report->policy_count == 0))
+		report->stuck_reason = reason_as_text(stats->reason);
+	report->stuck += (uint32_t)stats->count;
+	report->policy_count += stats->policy_count;
+	report->has_held_mail |= stats->deferral == DEFERRAL_HELD;
+}
+
 /* Bounces are skipped: a null sender cannot be attributed to a friend, and no one is waiting for them. */
 static void add_stuck_mail(
         struct exit_report *report, const struct exit_inputs *inputs, const uint8_t *friend)
@@ -34,11 +53,7 @@ static void add_stuck_mail(
 			continue;
 		if (friend != NULL && routes_find_owned(inputs->routes, stats->domain, friend) == NULL)
 			continue;
-		if (report->stuck == 0 || stats->oldest_s < report->stuck_oldest_s) {
-			report->stuck_oldest_s = (uint32_t)stats->oldest_s;
-			report->stuck_reason = reason_as_text(stats->reason);
-		}
-		report->stuck += (uint32_t)stats->count;
+		add_stuck_domain(report, stats);
 	}
 }
 

@@ -54,4 +54,7 @@ struct exit_report {
 	uint32_t stuck_oldest_s;    /* Unix time when the oldest deferred message arrived */
 	struct reason stuck_reason; /* the last reply, or why there was none */
 	uint8_t bounce_helo;        /* enum bounce_helo; newer peers may send other values */
+	uint32_t policy_count;      /* how many of `stuck` are deferred for policy reasons */
+	uint32_t policy_oldest_s;   /* Unix time when the oldest of those arrived */
+	bool has_held_mail;         /* the operator has put some of `stuck` on hold */
 };

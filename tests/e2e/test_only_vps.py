@@ -13,6 +13,7 @@ from tests.e2e.scenario import LUZ
 from tests.e2e.test_outbound import BLOCK_PORT_25, add_vps, join
 from tests.support.build import SOURCE
 from tests.support.community import SECONDS, UNITS, Community
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.terminal import Terminal
 from tests.support.world import EXTERNAL_SENDER, mailbox_messages
@@ -55,6 +56,32 @@ def documented(page, start):
 def skip_days(community, clock, days):
     clock.skip(days * DAY_MINUTES)
     clock.restart_meshd()
+
+
+@pytest.mark.remedy("outbound_delayed")
+def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
+    luz, subject = community["luz"], r"\[ALERT outbound_delayed]"
+    rule = "smtpd_data_restrictions = check_client_access static:{421 4.7.28 Rate limited}"
+    community.external.sh(f"postconf -e '{rule}'; postfix reload")
+    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")  # sends a test alert
+    community.wait_for_output("vps", "meshctl check", "(1 message stuck)")
+    clock.skip(4 * 60)
+    community.wait_for_finding("luz", "outbound_delayed")
+    (warning,) = (each for each in community.check("luz")["warnings"] if "4.7.28" in str(each))
+    clock.skip(11)
+    wait_until(
+        "the postmaster has the alert",
+        lambda: with_subject((each.text for each in mailbox_messages(luz)), subject),
+        SECONDS,
+        1,
+    )
+    wait_until("it is deferred too", lambda: community.queue("vps").count('"deferred"') == 2, SECONDS, 1)
+    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    look, flush = fix_commands(warning["remedy"])
+    assert "4.7.28" in luz.sh(look) and " 2 outbound" in community["vps"].sh(flush)
+    wait_until("the alert arrives", lambda: with_subject(community.mail.inbox(), subject), SECONDS, 1)
+    community["vps"].sh("meshctl check")
+    community.run("luz", "meshctl config unset alert_to")
 
 
 def test_status_shows_the_age_of_the_last_outside_message(community, clock):

@@ -92,6 +92,30 @@ class TestPostfixQueue:
         assert (bounces["domain"], bounces["count"]) == ("null-sender.invalid", 1)
         assert (stuck["domain"], stuck["count"], stuck["reason"]) == ("luz.test", 1, "450 Later")
 
+    @pytest.mark.parametrize(
+        "reply, is_policy",
+        [
+            ("said: 421-4.7.28 Unusual rate", True),
+            ("said: 451 4.7.651 IP reputation", True),
+            ("refused to talk to me: 554 5.7.1 Not allowed", True),
+            ("refused to talk to me: 554-No SMTP service 554 Bad reputation", True),
+            ("refused to talk to me: 554 5.3.2 Closed", False),
+            ("refused to talk to me: 421 Shutting down", False),
+            ("said: 454 4.7.1 Relay access denied", False),
+            ("said: 452 4.2.2 Full; host x said: 421 4.7.0", False),
+        ],
+    )
+    def test_policy_deferrals_are_not_mixed_with_a_dead_domain(self, read, reply, is_policy):
+        def message(time, reason):
+            to = {"address": "b@far.test", "delay_reason": f"outbound: {reason}"}
+            return json.dumps(
+                {**self.MESSAGE, "arrival_time": time, "sender": "a@luz.test", "recipients": [to]}
+            )
+
+        (stats,) = read(message(9, f"host x[y] {reply}") + message(1, "connect to z: refused"), "outbound")
+        found = stats.get("policy_count"), stats.get("policy_oldest_s"), reply in stats["reason"]
+        assert found == ((1, 9, True) if is_policy else (None, None, False))
+
     def test_home_queue_reports_cause_of_newest_failure(self, read):
         refused = {"delay_reason": "connect to filter: Connection refused"}
         text = "\n".join(

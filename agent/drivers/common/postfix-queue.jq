@@ -67,6 +67,12 @@ def deferral:
 	else {deferral: "connection", reason: .}
 	end;
 
+# Tests whether a delay reason is a receiver's policy: a status of X.7.X (RFC 3463), or a greeting of 550 or 554
+# without a status. 454 is excluded, because Postfix replies "454 4.7.1" for a domain that it no longer hosts.
+def is_policy_reason:
+	test("^outbound: host [^ ]+ (said|refused to talk to me): (?!454)[45][0-9][0-9][ -][45][.]7[.]")
+	or test("^outbound: host [^ ]+ refused to talk to me: 55[04][ -](?![45][.])");
+
 # The listing reports only the content size. The next two functions add the worst-case overhead of the queue
 # file and defer log. An SMTP command can be up to 2048 bytes (line_length_limit).
 #
@@ -125,6 +131,7 @@ def entries:
 		recipients: length,
 		bytes: ((map(.bytes) | add) + ($message | message_bytes)),
 		reason: (map(.reason | strings) | last),
+		reasons: map(.reason | strings),
 		id: $message.queue_id,
 		arrival_time: $message.arrival_time,
 		is_deferred: ($message.queue_name == "deferred"),
@@ -145,6 +152,14 @@ def domain_stats:
 	else map(.reason | strings) | (last // "") | deferral
 	end
 	| if .deferral == "reply" then .reply_code = (.reason[:3] | tonumber) else . end;
+
+# Describes the recipients that are deferred for policy reasons, if any, and quotes the oldest one's reason.
+def policy_stats:
+	map(select(.is_held | not) | {arrival_time, reason: .reasons[]} | select(.reason | is_policy_reason))
+	| min_by(.arrival_time) as $oldest
+	| if $oldest == null then {}
+	else {policy_count: length, policy_oldest_s: $oldest.arrival_time, reason: ($oldest.reason | clean_reason)}
+	end;
 
 # Sanitizes an address to one word of at most 255 characters, truncating on the left to keep the domain.
 def as_field:
@@ -229,6 +244,10 @@ elif $output == "home" then
 		stuck: map(select(is_stuck)) | arrival_times,
 		others: map(select(is_stuck | not)) | arrival_times
 	}
+elif $output == "outbound" then
+	[inputs | entries]
+	| group_by(.domain)
+	| map(domain_stats + if any(.is_held) then {reason: "on hold"} else {} end + policy_stats)
 elif $output == "directions" then
 	[inputs | checked_message] | unique_by(.queue_id)[] | directions
 elif $output == "deferred-ids" then

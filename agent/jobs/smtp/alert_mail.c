@@ -380,6 +380,8 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 		compose(&delivery, worker, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
 		deliver_alert(&delivery, worker, result);
+		if (result->error == JOB_OK && wants_copy && alert->may_be_deferred)
+			deliver_to_postmaster(worker, subject, text);
 	} else if (!is_sent) {
 		job_result_fail(result, JOB_ERROR_FAILED, delivery.reason);
 	}

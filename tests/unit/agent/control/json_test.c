@@ -387,11 +387,15 @@ static struct {
 	enum exit_port port;
 	enum exit_names names;
 	unsigned probes;
+	struct queue_stats stuck; /* at eva; count 0: nothing */
 } exit_world;
 
 static void answer_for_exits(enum node_index node, struct job_result *result)
 {
-	(void)node;
+	if (node == EVA && result->type == JOB_QUEUE && exit_world.stuck.count > 0) {
+		result->queue.outbound = array_copy(&exit_world.stuck, 1, sizeof exit_world.stuck);
+		result->queue.outbound_count = 1;
+	}
 	if (result->type == JOB_EXIT_PORT)
 		result->exit_port.port = exit_world.port;
 	if (result->type == JOB_EXIT_NAMES)
@@ -535,6 +539,33 @@ static void exit_report_can_override_probe_result(void **state)
 	expect_outbound("exit_fails/port_blocked eva", "{'state': 'broken', 'exits': [{'state': 'broken'}]}");
 }
 
+static void only_lasting_policy_deferrals_and_held_mail_raise_an_alert(void **state)
+{
+	struct queue_stats *stuck = &exit_world.stuck;
+	const unsigned *alerts = &cluster.nodes[LUZ].events[EVENT_ALERT_RAISED];
+
+	(void)state;
+	set_up_outbound();
+	*stuck = (struct queue_stats){.domain = "luz.test", .count = 3, .oldest_s = 1, .policy_count = 2};
+	stuck->policy_oldest_s = (uint32_t)(cluster.now.wall_ms / 1000) - 3 * 3600;
+	assert_warnings(LUZ, "exit_needs_attention/stuck eva 3");
+	stuck->policy_oldest_s -= 3600;
+	cluster_run(20);
+	assert_int_equal(cluster_view(LUZ).warning_count, 1);
+	assert_int_equal(cluster_warning(LUZ, FINDING_OUTBOUND_DELAYED)->count, 2);
+	cluster_raise_alert(LUZ, FINDING_OUTBOUND_DELAYED);
+
+	stuck->policy_count = 0; /* as during a retry */
+	cluster_run(300);
+	stuck->policy_count = 2;
+	cluster_run(900);
+	assert_int_equal(*alerts, 1);
+
+	stuck->deferral = DEFERRAL_HELD;
+	cluster_run(20);
+	cluster_assert_finding(cluster_warning(LUZ, FINDING_OUTBOUND_DELAYED), "outbound_delayed/held");
+}
+
 static void one_working_exit_is_enough(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -586,6 +617,7 @@ UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(outbound_is_verified_only_after_sending_a_message),
         CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
         CLUSTER_TEST(outbound_fails_if_any_component_fails), CLUSTER_TEST(one_working_exit_is_enough),
+        CLUSTER_TEST(only_lasting_policy_deferrals_and_held_mail_raise_an_alert),
         CLUSTER_TEST(probes_exit_rarely_but_immediately_after_a_change), CLUSTER_TEST(status_of_healthy_home),
         CLUSTER_TEST(status_includes_details_of_each_problem),
         CLUSTER_TEST(relay_and_publisher_lists_served_members),
