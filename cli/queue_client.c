@@ -146,6 +146,8 @@ static void merge_queue(json_t *summary, const json_t *queue)
 
 		if (!is_entry_for_relay(entry, relay))
 			continue;
+		if (listed != NULL && !is_complete && !has_count)
+			json_object_set_new(entry, "is_partial", json_true());
 		if (listed != NULL && (is_complete || !has_count))
 			recount(entry, listed);
 		else if (listed == NULL && is_complete && has_count)

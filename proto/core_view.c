@@ -23,6 +23,8 @@ static void add_queue_totals(const struct core *core, struct node_view *node)
 		if (age_s > node->queued_oldest_age_s)
 			node->queued_oldest_age_s = age_s;
 	}
+	for (unsigned i = 0; i < core->queue.outbound_count; i++)
+		node->queued_outbound += core->queue.outbound[i].count;
 }
 
 const struct settings *core_view_settings(const struct core *core)

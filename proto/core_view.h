@@ -43,6 +43,7 @@ struct node_view {
 	unsigned route_count;
 	uint64_t queued_messages;    /* in our MTA's queue, for friends */
 	int64_t queued_oldest_age_s; /* age of the oldest such message; 0 if there is none */
+	uint64_t queued_outbound;    /* deferred or held recipients of their outbound mail */
 };
 
 struct member_view {

@@ -307,6 +307,7 @@ static void add_counters(json_t *object, const struct node_view *node)
 	set_integer(object, "route_count", node->route_count);
 	set_count(object, "queued_messages", node->queued_messages);
 	set_integer(object, "queued_oldest_age_s", node->queued_oldest_age_s);
+	set_count(object, "queued_outbound", node->queued_outbound);
 }
 
 /* Adds the "ingress" object and the top-level "quarantine_*" fields. */

@@ -70,6 +70,8 @@ static void count_queued(struct dependents *dependents, const json_t *queue, con
 	for (size_t i = 0; i < json_array_size(queue); i++) {
 		const json_t *entry = json_array_get(queue, i), *relay = field_object(entry, "relay");
 
+		if (field_flag(entry, "is_outbound"))
+			continue;
 		if (relay == NULL && is_listed(&dependents->routed, field_text(entry, "domain")))
 			dependents->queued_here += count_real_mail(entry);
 		else if (has_key(relay, key))
@@ -274,6 +276,9 @@ static enum exit_status remove_friend(
 	        friend->name, edit->config.settings.name);
 	dependents_print_local_impact(dependents, friend->name);
 	print_impact_on_friend(dependents, friend->name);
+	if (settings_is_exit(&edit->config.settings))
+		print(_("%s can no longer use this exit. Outbound mail that is queued is still sent.\n"),
+		        friend->name);
 	if (friend_removal_is_over(edit->cli, &former))
 		return purge_former_friend(edit, &former) == EXIT_OK ? edit_save(edit) : EXIT_FAILED;
 	if (vpn_config_kind(&edit->cli->paths) == VPN_UNMANAGED)

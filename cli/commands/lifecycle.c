@@ -23,6 +23,13 @@
  */
 enum { DRAIN_ANNOUNCE_S = 3 };
 
+static void print_effect_on_exit(const struct settings *settings)
+{
+	if (settings_is_exit(settings))
+		print("%s", _("This exit now defers new outbound mail. If a friend has no other exit, their\n"
+		              "mail will wait on their server and bounce after a few days.\n"));
+}
+
 enum exit_status command_drain(struct cli *cli)
 {
 	bool is_off = cli->argc == 1;
@@ -39,6 +46,8 @@ enum exit_status command_drain(struct cli *cli)
 		edit_line(&edit, FILE_CONF, 0, "drain", is_off ? NULL : "drain yes");
 		status = edit_save(&edit);
 	}
+	if (status == EXIT_OK && !is_off)
+		print_effect_on_exit(&edit.config.settings);
 	bool has_pool = edit.config.settings.pool_count > 0;
 
 	edit_fini(&edit);
@@ -94,6 +103,11 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 	unsigned step = 1;
 
 	print("%s", _("Remaining steps to leave the network:\n"));
+	if (settings->exit_count > 0)
+		print(_("%u. Stop sending through your exits, which accept your mail only while your MX\n"
+		        "points to your relays:\n"
+		        "  meshctl undo outbound\n"),
+		        step++);
 	for (unsigned i = 0; i < settings->domain_count; i++)
 		print(_("%u. Point the MX for %s only to the server that will host its mailboxes.\n"
 		        "Wait a day, then run:\n"
@@ -239,6 +253,8 @@ enum exit_status command_leave(struct cli *cli)
 		edit_line(&edit, FILE_CONF, 0, "drain", "drain yes");
 		status = edit_save(&edit);
 	}
+	if (status == EXIT_OK)
+		print_effect_on_exit(&edit.config.settings);
 	if (status == EXIT_OK && keeps_relaying) {
 		print("%s",
 		        _("This server will keep relaying for now. Ask those friends to remove its address\n"

@@ -236,6 +236,9 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 		        ngettext("Queued at %s for %s: %lld message, %s old\n",
 		                "Queued at %s for %s: %lld messages, oldest %s\n", (unsigned long)count),
 		        member_label(relay).text, domain, count, age.text);
+	if (field_flag(entry, "is_partial"))
+		fprintf(out, "  %s\n",
+		        _("There may be more: only the newest mail in this queue was counted."));
 	if (field_integer(entry, "lifetime_s") > 0)
 		fprintf(out, "  %s: %s\n", _("Queue lifetime"),
 		        age_text(field_integer(entry, "lifetime_s")).text);

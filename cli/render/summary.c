@@ -129,6 +129,8 @@ static void print_relaying_row(struct summary *summary, const json_t *view)
 		        ngettext(" (%lld message queued, %s old)", " (%lld messages queued, oldest %s)",
 		                (unsigned long)queued),
 		        queued, age_text(field_integer(view, "queued_oldest_age_s")).text);
+	else if (field_integer(view, "queued_outbound") > 0)
+		fputs(_(" (only outbound mail is queued)"), out);
 	else if (json_array_size(serves) == 0 && field_equals(view, "state", "relaying"))
 		fputs(_(" (waiting for a friend's MX record)"), out);
 	else if (json_array_size(serves) > 0 && is_queue_known(view))

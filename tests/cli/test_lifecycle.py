@@ -27,6 +27,14 @@ def test_leave_stops_relaying_and_lists_the_remaining_steps(server):
     server.ok("leave")
 
 
+def test_drain_and_leave_mention_outbound_mail(server):
+    server.append("meshd.conf", "public_address 9.9.9.9\noutbound_limit 9\nexit ana\n")
+    server.ok("config", "set", "relay", "yes")
+    assert "defers new outbound mail" in server.ok("drain")
+    output = server.ok("leave")
+    assert "defers new outbound mail" in output and "1. Stop sending through your exits" in output
+
+
 def test_publisher_that_leaves_relays_until_it_stops_publishing(server):
     for setting in ("public_address 9.9.9.9", "pool mx.libre.example", "relay yes", "publish yes"):
         server.ok("config", "set", *setting.split())

@@ -85,6 +85,7 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         ("luz.example", offline, 6, 9, False, 0),
         ("new?.example", ROSA, 1, 30, False, 1),
     ]
+    assert [entry["domain"] for entry in entries if entry.get("is_partial")] == ["new?.example"]
 
 
 @pytest.mark.parametrize("failed, status", [(SELF, 1), (ANA, 0)])
@@ -167,7 +168,8 @@ def test_remove_counts_only_real_mail_that_is_still_queued(server, daemon, key_l
         counted("luz.example", ROSA, 1),
     ]
     daemon.answer_to("queue", [*others, counted("a.example", None, 1), counted("luz.example", ana, 1)])
-    canary = listing(ana, message("1", "mesh-canary@luz.example"))
+    outbound = {**message("4", "x@far.example"), "is_outbound": True}
+    canary = listing(ana, message("1", "mesh-canary@luz.example"), outbound)
     daemon.answer_to("ask-queues", {"id": 1, "queues": [canary]})
     daemon.answer_to("friend-removal", {})
     output = server.ok("friend", "remove", "ana")

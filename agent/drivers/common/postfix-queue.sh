@@ -5,13 +5,17 @@
 # or the postdrop group.
 : || . agent/drivers/common/lib.sh # for shellcheck
 
+dump_queue() {
+	postqueue -j || fail "cannot read the Postfix queue: postqueue -j failed"
+}
+
 # read_queue OUTPUT [LOCAL_NAMES]: see postfix-queue.jq. The request comes on standard input. The relay's
-# driver sets $routes_file.
+# driver sets $routes_file, and $queue_dump to reuse the output of dump_queue.
 read_queue() {
 	local request listing
 
 	read_request
-	listing=$(postqueue -j) || fail "cannot read the Postfix queue: postqueue -j failed"
+	listing=${queue_dump-$(dump_queue)}
 	if [[ ($1 == stats || $1 == *outbound) && -z $listing ]]; then
 		echo '[]' # skip jq, whose startup dominates the run time
 		return
