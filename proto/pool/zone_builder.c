@@ -27,6 +27,14 @@ static bool is_reached(const struct zone_view *view, const struct member *relay,
 	return reach_of(view, relay, family) == REACH_REACHED;
 }
 
+/* Like is_reached() for IPv4, but false for our own relay while its MTA is down. */
+static bool is_working(const struct zone_view *view, const struct member *relay)
+{
+	if (member_is_self(relay) && member_has_beacon(relay))
+		return relay->beacon.mail_up;
+	return is_reached(view, relay, FAMILY_IPV4);
+}
+
 static bool has_public_address(const struct member *member)
 {
 	return member != NULL && member->is_member && member->public[FAMILY_IPV4].length != 0;
@@ -111,7 +119,7 @@ void zone_hash_inputs(const struct context *ctx, const struct zone_view *view, u
 {
 	const struct members *members = view->members;
 	const uint64_t generations[] = {ctx->settings_generation, members->generation, members->card_counter,
-	        view->reachability->generation};
+	        view->reachability->generation, is_working(view, members->self)};
 	struct buffer inputs = {.max = SIZE_MAX};
 
 	buffer_append(&inputs, generations, sizeof generations);
@@ -388,11 +396,23 @@ static bool has_glue(const struct builder *builder, const char *host)
 	return false;
 }
 
-/* Adds the relays' host names, and SRV records for the most trusted relays (trust_graph.h). */
+static void add_discovery(struct builder *builder, const struct member *const *relays, unsigned count)
+{
+	struct name owner = name_in_pool(builder, "_relays._smtp._tcp");
+
+	for (unsigned i = 0; i < count; i++) {
+		add_pointer(builder, owner.text, ZONE_SRV, host_name(builder, relays[i]).text);
+		if (i < ZONE_DISCOVERY_ADDRESSES_MAX)
+			add_address(builder, owner.text, &relays[i]->public[FAMILY_IPV4]);
+	}
+}
+
+/* Adds the relays' host names, and makes the most trusted working relays (trust_graph.h) discoverable. */
 static void add_hosts(struct builder *builder)
 {
 	const struct zone_view *view = builder->view;
-	unsigned srv_count = 0;
+	const struct member *working[ZONE_SRV_MAX];
+	unsigned count = 0;
 
 	for (unsigned i = 0; i < view->members->ranked_count; i++) {
 		const struct member *relay = view->members->ranked[i];
@@ -409,12 +429,10 @@ static void add_hosts(struct builder *builder)
 				add_address(builder, host.text, &relay->public[FAMILY_IPV6]);
 		}
 		add_pins(builder, tlsa_name(&host).text, relay);
-		if (srv_count < ZONE_SRV_MAX && is_reached(view, relay, FAMILY_IPV4)) {
-			add_pointer(builder, name_in_pool(builder, "_relays._smtp._tcp").text, ZONE_SRV,
-			        host.text);
-			srv_count++;
-		}
+		if (count < ZONE_SRV_MAX && is_working(view, relay))
+			working[count++] = relay;
 	}
+	add_discovery(builder, working, count);
 }
 
 /* --- The apex --- */

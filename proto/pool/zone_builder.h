@@ -9,7 +9,7 @@
  *   _spf.KEY16.POOL           TXT      the public addresses of its exits
  *   NAME-KEY8.POOL            A, AAAA  a relay's public addresses
  *   _25._tcp.NAME-KEY8.POOL   TLSA     its keys
- *   _relays._smtp._tcp.POOL   SRV      reachable relays, for service discovery
+ *   _relays._smtp._tcp.POOL   SRV, A   working relays, for service discovery
  *   *.POOL                    A        our own address, where the relay answers 4xx, so that no mail bounces
  *   *.POOL                    TLSA     our keys, so that no signed denial of a TLSA record exists, which
  *                                      could be replayed to turn DANE off for a member

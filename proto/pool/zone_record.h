@@ -25,6 +25,7 @@ enum {
 	/* RRset size limits. BIND rejects a zone with more than 100 records in an RRset. */
 	ZONE_NS_MAX = 16,
 	ZONE_SRV_MAX = 32,
+	ZONE_DISCOVERY_ADDRESSES_MAX = 8,   /* 16 bytes each, so a signed answer fits in 512 bytes */
 	ZONE_EXITS_MAX = CARD_SELECTED_MAX, /* in a member's SPF record */
 	ZONE_SPF_ADDRESSES_MAX = 2 * ZONE_EXITS_MAX,
 };

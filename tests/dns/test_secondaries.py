@@ -12,7 +12,7 @@ import time
 import pytest
 
 from tests.support import sandbox
-from tests.support.community import CONF, SECONDS, Community, finding_names
+from tests.support.community import CONF, RELAY, SECONDS, Community, finding_names
 from tests.support.world import NET, POOL, POOL_PARENT
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
@@ -183,6 +183,44 @@ def test_each_secondary_serves_signatures_and_denials_that_verify(c):
         machine.run(
             "ldns-verify-zone", input="\n".join(ask(machine, "+onesoa", *PRIMARY, POOL, "AXFR")) + "\n"
         )
+
+
+def wait_until_drill_finds(c, relays):
+    def finds(machine):
+        output = c.external.run("drill", f"_relays._smtp._tcp.{POOL}", f"@{machine.public}")
+        addresses = re.findall(r"^_relays\S+\s+60\s+IN\s+A\s+(\S+)", output, re.M)
+        assert sorted(addresses) == sorted(c[name].public for name in relays), output
+        return True
+
+    for name, machine in c.members.items():
+        wait_until(f"{UNITS[name]} returns the addresses of {relays}", finds, machine, interval=1)
+
+
+def test_drill_finds_the_working_relays(c):
+    """SPEC 10.5"""
+    wait_until_drill_finds(c, list(UNITS))
+    for action, working in (("stop", ["ana", "paz", "luz"]), ("start", list(UNITS))):
+        c["rosa"].sh(f"systemctl {action} {RELAY}")
+        for name in UNITS:
+            c.check(name)
+        wait_until_drill_finds(c, working)
+
+
+def test_bind_set_up_by_2_0_needs_setup_again_only_if_strict(c):
+    paz = c["paz"]
+
+    def restart_without_zone(edit):
+        paz.sh(f"systemctl stop named; {edit} && rm -f /var/cache/bind/{POOL}.zone && systemctl start named")
+
+    restart_without_zone("sed -i /check-names/d /etc/bind/meshd.conf")
+    wait_until_drill_finds(c, list(UNITS))
+    assert "setup_missing" not in paz.sh("meshctl --json doctor", check=False)
+
+    restart_without_zone("sed -i 's/^options {/& check-names secondary fail;/' /etc/bind/named.conf.options")
+    assert "check-names ignore" in paz.sh("meshctl doctor", check=False)
+    assert not serial(paz)
+    setup_publisher(paz)
+    wait_until_drill_finds(c, list(UNITS))
 
 
 def test_changes_propagate_promptly(c):

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from . import names
 from .probe import Reach
 
-NS_MAX, SRV_MAX, TXT_STRING_MAX = 16, 32, 255
+NS_MAX, SRV_MAX, DISCOVERY_A_MAX, TXT_STRING_MAX = 16, 32, 8, 255
 LISTED = {"reached", "kept", "last_resort"}
 
 
@@ -146,7 +146,7 @@ class Zone:
                     yield _address(host, card.public6)
             yield from _tlsa(f"_25._tcp.{host}", [card])
             if self._reaches(card, card.public4):
-                reached.append(host)
-        yield from (
-            Record(f"_relays._smtp._tcp.{self.pool}", "SRV", f"0 1 25 {h}.") for h in reached[:SRV_MAX]
-        )
+                reached.append(card)
+        name = f"_relays._smtp._tcp.{self.pool}"
+        yield from (Record(name, "SRV", f"0 1 25 {self._host_name(card)}.") for card in reached[:SRV_MAX])
+        yield from (_address(name, card.public4) for card in reached[:DISCOVERY_A_MAX])

@@ -339,8 +339,22 @@ static void fake_relays_cannot_overflow_rrsets_or_displace_real_ones(void **stat
 	probe_all(NULL, RELAY_PROBE_CONFIRMED);
 	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_SRV)), ZONE_SRV_MAX);
 	assert_non_null(strstr(lookup(SRV_NAME, ZONE_SRV), host_of(&dia)));
+	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_ADDRESS)), ZONE_DISCOVERY_ADDRESSES_MAX);
+	assert_non_null(strstr(lookup(SRV_NAME, ZONE_ADDRESS), DIA));
 	assert_int_equal(count_entries(lookup(name_of("_spf.", &cas), ZONE_SPF)), ZONE_EXITS_MAX);
 	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
+}
+
+static void discovery_name_has_the_addresses_of_working_relays(void **state)
+{
+	(void)state;
+	send_beacon(&ana, &healthy);
+	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_ADDRESS)), RELAYS + 1);
+	send_beacon(&ana, &(struct beacon){.mail_up = false});
+	probe_all(&cas, RELAY_PROBE_WRONG_HOST);
+	assert_int_equal(count_entries(lookup(SRV_NAME, ZONE_ADDRESS)), 2);
+	assert_non_null(strstr(lookup(SRV_NAME, ZONE_ADDRESS), BEA));
+	assert_non_null(strstr(lookup(SRV_NAME, ZONE_ADDRESS), DIA));
 }
 
 static bool zone_has_address(const struct address *address)
@@ -515,6 +529,7 @@ UNIT_MAIN(CASE(tlsa_covers_all_relays_and_publisher), CASE(forged_publisher_cann
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_names_only_the_members_own_exits),
         CASE(fake_relays_cannot_overflow_rrsets_or_displace_real_ones),
+        CASE(discovery_name_has_the_addresses_of_working_relays),
         CASE(blocking_member_removes_its_fake_relay_immediately),
         CASE(a_member_in_its_grace_period_keeps_its_relays), CASE(a_forged_host_name_gets_no_address),
         CASE(name_servers_match_parent_zone), CASE(omits_only_the_overlong_name))
