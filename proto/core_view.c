@@ -109,6 +109,18 @@ static void add_serving_relays(const struct core *core, const struct member *mem
 	}
 }
 
+static void add_last_seen(const struct core *core, const struct member *member, struct member_view *view)
+{
+	/* A beacon signed before this machine booted has a negative time, which leaves last_seen_ms at 0. */
+	int64_t seen_ms = member->last_seen_ms != 0 ? member->last_seen_ms : member->beacon_ms;
+	int64_t age_ms = max_ms(core->ctx.now.mono_ms - seen_ms, 0);
+
+	if (seen_ms == 0)
+		return;
+	view->last_seen_age_s = age_ms / 1000;
+	view->is_overdue = age_ms >= announce_interval_ms(&core->members, member) * 5 / 2;
+}
+
 struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	const struct member *member = members_find(&core->members, key);
@@ -146,8 +158,8 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		                           member_lists_friend(member, core->ctx.key) &&
 		                           !former_friends_has(&core->former_friends, member->key);
 		view.in_grace_period = member->in_grace_period;
-		if (member->last_seen_ms != 0 && !view.is_self)
-			view.last_seen_age_s = max_ms(core->ctx.now.mono_ms - member->last_seen_ms, 0) / 1000;
+		if (!view.is_self)
+			add_last_seen(core, member, &view);
 		if (member_has_beacon(member) &&
 		        (view.is_self || member_is_alive(member, core->ctx.now.mono_ms)))
 			view.beacon = &member->beacon;
@@ -159,6 +171,20 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 		view.sponsor = sponsor != NULL ? sponsor : "?";
 	}
 	return view;
+}
+
+unsigned core_view_friends(
+        const struct core *core, const struct card *card, const uint8_t *keys[CARD_FRIENDS_MAX])
+{
+	unsigned count = 0;
+
+	for (size_t offset = 0; offset < card->friends.length; offset += KEY_SIZE) {
+		const struct member *friend = members_find(&core->members, card->friends.data + offset);
+
+		if (friend != NULL && friend->is_member && member_lists_friend(friend, card->key))
+			keys[count++] = friend->key;
+	}
+	return count;
 }
 
 static bool member_matches(const struct core *core, const struct member *member, const char *word)

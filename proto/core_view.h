@@ -56,6 +56,7 @@ struct member_view {
 	const struct exit_report *exit; /* its exit report, or NULL */
 	unsigned distance;              /* hops in the trust graph: 0 for this server, 1 for a friend */
 	int64_t last_seen_age_s;        /* age of its latest beacon or message; -1 if none since startup */
+	bool is_overdue;                /* that age is at least 2.5 of its beacon intervals */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool both_behind_nat; /* see health_both_behind_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */
@@ -123,6 +124,10 @@ struct node_view core_view_node(const struct core *core);
 
 /* Describes the holder of `key`, who need not be a member. The view borrows `key`. */
 struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE]);
+
+/* Writes the keys of the members that `card` lists as friends and that list it too. Returns the count. */
+unsigned core_view_friends(
+        const struct core *core, const struct card *card, const uint8_t *keys[CARD_FRIENDS_MAX]);
 
 /*
  * Lists members, sorted by key. If `word` is not NULL, it must match the member's name (in the `friends` file

@@ -33,8 +33,18 @@ static const char *const route_state_names[ROUTE_STATES] = {
 
 /* --- Members --- */
 
-static void add_card_fields(json_t *object, const struct card *card)
+static json_t *key_list(const uint8_t *const *keys, unsigned count)
 {
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++)
+		append(list, json_string(key_text(keys[i]).text));
+	return list;
+}
+
+static void add_card_fields(json_t *object, const struct core *core, const struct card *card)
+{
+	const uint8_t *friends[CARD_FRIENDS_MAX];
 	struct bytes domains = card->domains, domain;
 	json_t *list = json_array();
 
@@ -50,6 +60,8 @@ static void add_card_fields(json_t *object, const struct card *card)
 	while (domains_next(&domains, &domain))
 		append(list, json_stringn((const char *)domain.data, domain.length));
 	set(object, "domains", list);
+	set(object, "friends", key_list(friends, core_view_friends(core, card, friends)));
+	set_flag(object, "is_exit", card->offers_outbound);
 }
 
 /* Describes a relay's queue. Its beacon gives size and age only as ranges, so these are lower bounds. */
@@ -63,10 +75,9 @@ static json_t *queue_level_object(const struct beacon *beacon)
 	return object;
 }
 
-static json_t *member_object(const struct member_view *member)
+static json_t *member_object(const struct core *core, const struct member_view *member)
 {
 	json_t *object = member_reference(member);
-	json_t *relays = json_array();
 
 	set_integer(object, "distance", member->distance);
 	set_flag(object, "connected", member->is_connected || member->is_self);
@@ -86,14 +97,13 @@ static json_t *member_object(const struct member_view *member)
 		set_address(object, "listed_address", &member->listed->address);
 	if (member->last_seen_age_s >= 0)
 		set_integer(object, "heard_age_s", member->last_seen_age_s);
+	set_flag(object, "is_overdue", member->is_overdue);
 	set_flag(object, "has_card", member->card != NULL);
 	if (member->card != NULL)
-		add_card_fields(object, member->card);
+		add_card_fields(object, core, member->card);
 	if (member->card != NULL && member->card->relays && member->beacon != NULL)
 		set(object, "queue", queue_level_object(member->beacon));
-	for (unsigned i = 0; i < member->relay_count; i++)
-		append(relays, json_string(key_text(member->relays[i]).text));
-	set(object, "relays", relays);
+	set(object, "relays", key_list(member->relays, member->relay_count));
 	return object;
 }
 
@@ -104,7 +114,7 @@ json_t *json_members(const struct core *core, const char *word)
 	json_t *list = json_array();
 
 	for (unsigned i = 0; i < count; i++)
-		append(list, member_object(&members[i]));
+		append(list, member_object(core, &members[i]));
 	free(members);
 	return list;
 }

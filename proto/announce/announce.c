@@ -237,12 +237,22 @@ static bool has_conflict(const struct announce *announce, const struct member *s
 	       self->beacon.seq != announce->beacon_seq;
 }
 
+int64_t announce_interval_ms(const struct members *members, const struct member *member)
+{
+	/*
+	 * Relays and publishers never slow down as the community grows, because members depend on their
+	 * beacons and any member can inflate the member count.
+	 */
+	if (member->card.relays || member_selects(member, member) || member->card.dnskey.length > 0)
+		return BEACON_INTERVAL_MS;
+	return max_ms(BEACON_INTERVAL_MS, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);
+}
+
 static int64_t next_beacon_ms(const struct announce *announce, const struct context *ctx,
         const struct members *members, const struct announce_inputs *inputs)
 {
 	const struct member *self = members->self;
 	struct beacon beacon = draft_beacon(ctx, inputs);
-	int64_t interval_ms = BEACON_INTERVAL_MS;
 
 	/*
 	 * After a restart, wait for the first MTA probe: an earlier beacon would report a working MTA as
@@ -253,14 +263,8 @@ static int64_t next_beacon_ms(const struct announce *announce, const struct cont
 		               ? ctx->started_ms + MTA_PROBE_WAIT_MS
 		               : 0;
 	if (has_conflict(announce, self) || beacon_differs(&self->beacon, &beacon))
-		interval_ms = BEACON_INTERVAL_MIN_MS;
-	/*
-	 * Relays and publishers never slow down as the community grows, because members depend on their
-	 * beacons and any member can inflate the member count.
-	 */
-	else if (!self->card.relays && !member_selects(self, self) && !ctx->settings->publish)
-		interval_ms = max_ms(interval_ms, (int64_t)members->ranked_count * BEACON_PER_MEMBER_MS);
-	return announce->beacon_ms + interval_ms;
+		return announce->beacon_ms + BEACON_INTERVAL_MIN_MS;
+	return announce->beacon_ms + announce_interval_ms(members, self);
 }
 
 bool announce_is_cloned(const struct announce *announce, const struct context *ctx)

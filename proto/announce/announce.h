@@ -45,5 +45,8 @@ void announce_run(struct announce *announce, struct context *ctx, struct members
 int64_t announce_deadline(const struct announce *announce, const struct context *ctx,
         const struct members *members, const struct announce_inputs *inputs);
 
+/* Returns the time between the routine beacons of `member`, assuming that it knows the same members. */
+int64_t announce_interval_ms(const struct members *members, const struct member *member);
+
 /* Returns true while another running server signs beacons with our key. */
 bool announce_is_cloned(const struct announce *announce, const struct context *ctx);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/core_state.h"
 #include "tests/unit/support/cluster.h"
 
 static const uint8_t *key_of(enum node_index node)
@@ -217,10 +218,61 @@ static void hides_beacon_of_silent_member(void **state)
 	assert_false(eva_at_luz().is_connected || eva_at_luz().is_served);
 }
 
+static struct member_view paz_at_luz(void)
+{
+	cluster_view(LUZ);
+	return core_view_member(cluster.nodes[LUZ].core, key_of(PAZ));
+}
+
+static void member_is_overdue_after_two_and_a_half_beacon_intervals(void **state)
+{
+	(void)state;
+	cluster.nodes[PAZ].is_offline = true;
+	cluster_wait(295 - paz_at_luz().last_seen_age_s);
+	assert_false(paz_at_luz().is_overdue);
+	cluster_wait(10);
+	assert_true(paz_at_luz().is_overdue);
+}
+
+static void only_plain_members_get_longer_in_a_large_community(void **state)
+{
+	const struct members *known = &cluster.nodes[LUZ].core->members, large = {.ranked_count = 100};
+
+	(void)state;
+	assert_int_equal(announce_interval_ms(&large, members_find(known, key_of(PAZ))), 700000);
+	assert_int_equal(announce_interval_ms(&large, members_find(known, key_of(EVA))), 120000);
+}
+
+static void shows_age_of_beacon_from_before_boot(void **state)
+{
+	struct member *paz = members_find(&cluster.nodes[LUZ].core->members, key_of(PAZ));
+
+	(void)state;
+	paz->last_seen_ms = 0;
+	paz->beacon_ms = -60000;
+	assert_int_equal(paz_at_luz().last_seen_age_s, cluster.now.mono_ms / 1000 + 60);
+}
+
+static void lists_only_mutual_friendships(void **state)
+{
+	const uint8_t *keys[CARD_FRIENDS_MAX];
+
+	(void)state;
+	cluster_add_friend(PAZ, EVA);
+	cluster_configure(PAZ);
+	cluster_run(20);
+	assert_int_equal(paz_at_luz().card->friends.length, 2 * KEY_SIZE);
+	assert_int_equal(core_view_friends(cluster.nodes[LUZ].core, paz_at_luz().card, keys), 1);
+	assert_memory_equal(keys[0], key_of(ANA), KEY_SIZE);
+}
+
 UNIT_MAIN(CLUSTER_TEST(shows_sponsor_of_non_friend), CLUSTER_TEST(finds_members_by_name_or_key_prefix),
         CLUSTER_TEST(never_uses_lookalike_name_as_handle),
         CLUSTER_TEST(uses_full_key_when_name_imitates_key_prefix), CLUSTER_TEST(relay_shows_route_and_claim),
         CLUSTER_TEST(shows_queued_mail_at_relay_and_home),
         CLUSTER_TEST(only_server_start_hint_triggers_relay_probes),
         CLUSTER_TEST(the_relays_retry_once_the_server_accepts_postmaster_again),
-        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(hides_beacon_of_silent_member))
+        CLUSTER_TEST(each_input_sets_the_time), CLUSTER_TEST(hides_beacon_of_silent_member),
+        CLUSTER_TEST(member_is_overdue_after_two_and_a_half_beacon_intervals),
+        CLUSTER_TEST(only_plain_members_get_longer_in_a_large_community),
+        CLUSTER_TEST(shows_age_of_beacon_from_before_boot), CLUSTER_TEST(lists_only_mutual_friendships))

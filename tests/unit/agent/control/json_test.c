@@ -254,7 +254,7 @@ static void answers_requests_from_relay_helpers(void **state)
 	expect(EVA, "policy", "['00', 'a@luz.test', '', '', '', '0', 'RCPT', '']",
 	        "{'verdict': 'unknown_key'}");
 	expect(LUZ, "find", "['eva']", "[{'offers_exit': true, 'exit_addresses': ['*']}]");
-	expect(PAZ, "find", "['eva']", "[{'offers_exit': false}]");
+	expect(PAZ, "find", "['eva']", "[{'offers_exit': false, 'is_exit': true, 'friends': ['*', '*']}]");
 }
 
 static void log_entry_includes_all_set_fields(void **state)
