@@ -121,6 +121,7 @@ enum exit_status command_unblock(struct cli *cli);
 enum exit_status command_domain_add(struct cli *cli);
 enum exit_status command_domain_remove(struct cli *cli);
 enum exit_status command_domain_list(struct cli *cli);
+enum exit_status command_domain_list_all(struct cli *cli);
 enum exit_status command_route_add(struct cli *cli);
 enum exit_status command_route_remove(struct cli *cli);
 enum exit_status command_route_list(struct cli *cli);

@@ -32,8 +32,10 @@ const struct command command_table[] = {
 	},
 	{
 		.name = "members", .run = command_members, .group = GROUP_INSPECT,
-		.summary = N_("list the members, with address, last contact and version"),
-		.examples = {"members"},
+		.synopsis = N_("[MEMBER]"), .max_arguments = 1,
+		.summary = N_("list the community's members, or show one in detail"),
+		.details = N_("MEMBER is a name, a key, or the first 8 characters of a key."),
+		.examples = {"members", "members ana"},
 	},
 	{
 		.name = "dnssec", .run = command_dnssec, .group = GROUP_INSPECT,
@@ -346,7 +348,8 @@ const struct command command_table[] = {
 	{
 		.name = "domain list", .run = command_domain_list, .group = GROUP_CONFIGURE,
 		.summary = N_("list your domains"),
-		.examples = {"domain list"},
+		.options = {{"--all", NULL, N_("list every member's domains, and any conflicts")}},
+		.examples = {"domain list", "domain list --all"},
 	},
 	{
 		.name = "route add", .run = command_route_add, .group = GROUP_CONFIGURE,

@@ -173,7 +173,7 @@ enum exit_status command_domain_remove(struct cli *cli)
 	return status;
 }
 
-enum exit_status command_domain_list(struct cli *cli)
+static enum exit_status list_local_domains(const struct cli *cli)
 {
 	struct config config;
 	bool is_loaded = load_config(cli, &config);
@@ -193,6 +193,11 @@ enum exit_status command_domain_list(struct cli *cli)
 	}
 	config_fini(&config);
 	return is_loaded ? EXIT_OK : EXIT_FAILED;
+}
+
+enum exit_status command_domain_list(struct cli *cli)
+{
+	return cli_option(cli, "--all") != NULL ? command_domain_list_all(cli) : list_local_domains(cli);
 }
 
 /* --- route --- */

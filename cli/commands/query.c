@@ -74,11 +74,6 @@ static enum exit_status query(const struct cli *cli, const char *command, render
 	return status == EXIT_OK ? query_print(cli, render, view) : status;
 }
 
-enum exit_status command_members(struct cli *cli)
-{
-	return query(cli, "members", render_members);
-}
-
 enum exit_status command_route_list(struct cli *cli)
 {
 	return query(cli, "routes", render_routes);

@@ -15,7 +15,9 @@ typedef void render_fn(FILE *out, const json_t *view);
 void render_status(FILE *out, const json_t *view);            /* status.c */
 void render_status_details(FILE *out, const json_t *view);    /* status.c: `why` without a domain */
 void render_why(FILE *out, const json_t *view);               /* why.c */
-void render_members(FILE *out, const json_t *view);           /* lists.c */
+void render_members(FILE *out, const json_t *view);           /* members.c */
+void render_member(FILE *out, const json_t *view);            /* members.c: one "member" of "members" */
+void render_claims(FILE *out, const json_t *view);            /* members.c: `domain list --all` */
 void render_routes(FILE *out, const json_t *view);            /* lists.c */
 void render_queue(FILE *out, const json_t *view);             /* lists.c */
 void render_queue_entries(FILE *out, const json_t *view);     /* lists.c: never reports an empty queue */

@@ -74,6 +74,15 @@ struct label member_label(const json_t *member)
 	return label;
 }
 
+struct label shortened(const char *text, int width)
+{
+	const char *ellipsis = strlen(text) > (size_t)width ? "..." : "";
+	struct label label;
+
+	snprintf(label.text, sizeof label.text, "%.*s%s", width - (int)strlen(ellipsis), text, ellipsis);
+	return label;
+}
+
 struct label ago_label(long long age_s)
 {
 	struct label label;
@@ -103,7 +112,8 @@ int text_width(const char *text, size_t length)
 	int width = 0;
 
 	for (size_t i = 0; i < length; i++)
-		width += !is_continuation_byte(text[i]);
+		width += !is_continuation_byte(text[i]) &&
+		         (unsigned char)text[i] < (unsigned char)STYLE_END[0];
 	return width;
 }
 

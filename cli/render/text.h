@@ -51,13 +51,16 @@ struct label {
  */
 struct label member_label(const json_t *member);
 
+/* Returns ASCII `text`, cut to `width` characters (4 to 127) with a final "..." if it is longer. */
+struct label shortened(const char *text, int width);
+
 /* Formats an age in seconds, such as "3min ago". */
 struct label ago_label(long long age_s);
 
 /* Returns "2026-12-26 07:04" in local time, or "2026-12-26 07:04:59". */
 struct label time_label(long long unix_s, bool with_seconds);
 
-/* Returns the number of columns that `length` bytes of UTF-8 take, counting one per code point. */
+/* Returns the columns that `length` bytes of UTF-8 take: one per code point, and none per style marker. */
 int text_width(const char *text, size_t length);
 
 /*

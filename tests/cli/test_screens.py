@@ -4,6 +4,7 @@
 screens/status.json     a healthy server's `status` response
 screens/findings.json   one example of each diagnosis and warning, inserted into that response
 screens/facts.json      one example of each fact, as printed by doctor.sh
+screens/members.json    a `members` response, with one member in each state
 screens/views.json      other screens: a command with either a "result" or "status" overrides
 screens/session.in      commands that are run in sequence, without meshd
 screens/*.txt           the expected output
@@ -101,6 +102,43 @@ def test_findings(render, language):
 def test_views(render, language):
     screens = [(title, render(command, result, language)) for title, command, result in views()]
     assert_golden(SCREENS / f"views.{language}.txt", screens)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_members(render, daemon, language):
+    members, lists = load("members"), ("members", "domain list --all")
+    screens = [(line, render(line, members, language)) for line in lists]
+    screens += [
+        (f"{line}: alone", render(line, [{"name": "luz", "is_self": True}], language)) for line in lists
+    ]
+    daemon.answer_to("members", members)
+    for member in members:
+        daemon.answer_to("find", [member])
+        line = f"members {member['name']}"
+        screens.append((line, render(line, None, language)))
+    assert_golden(SCREENS / f"members.{language}.txt", screens)
+
+
+@pytest.mark.parametrize("command", ["members", "members eva", "domain list --all"])
+def test_member_cannot_inject_text(render, command):
+    eva = {**load("members")[3], "software": "", "public4": ""}
+    for hostile in with_each_string_replaced(eva, 'x"\tEVIL\n\033[2J'):
+        assert "EVIL" not in render(command, [hostile])
+
+
+def test_member_cannot_flood_or_widen_the_screen(render):
+    domains = [f"{'w' * 60}.{'w' * 60}.d{number}.example" for number in range(1000)]
+    hostile = {"name": "w" * 32, "sponsor": "ana", "has_card": True, "domains": domains}
+    before, after = (set(render("members", load("members") + more).splitlines()) for more in ([], [hostile]))
+    (row,) = after - before
+    assert row.endswith("w... +999") and len(row) < 120
+    details = render("members w", [hostile])
+    assert "and 980 more" in details and max(map(len, details.splitlines())) < 80
+
+
+def test_member_cannot_hide_a_friend_by_taking_its_name(render):
+    members = [{"name": "ana", "sponsor": "rosa"}, {"name": "ana", "is_friend": True}]
+    assert render("members ana", members).startswith("ana is your friend.")
 
 
 def test_session_output_exit_statuses_and_edits(server):
@@ -309,7 +347,17 @@ def test_every_failure_code_has_text(render):
 
 @pytest.mark.parametrize(
     "command",
-    ["status", "why", "why luz.example", "members", "route", "queue", "metrics", "alert resolved x"],
+    [
+        "status",
+        "why",
+        "why luz.example",
+        "members",
+        "domain list --all",
+        "route",
+        "queue",
+        "metrics",
+        "alert resolved x",
+    ],
 )
 @pytest.mark.parametrize(
     "result", [None, [1, None], {"domains": [1], "warnings": [[]], "own": {"stages": [1]}}]

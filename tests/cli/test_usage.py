@@ -60,7 +60,7 @@ def test_misspelled_command_gets_suggestion(blank):
     "command",
     [
         "trace",
-        "members x",
+        "members x y",
         "domain add",
         "setup everything",
         "queue hold",

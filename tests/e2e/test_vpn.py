@@ -170,7 +170,7 @@ class Scenario:
         )
         community.run("eva", f"meshctl friend add --allow '{community.key_line('paz')}'")
         community.befriend("paz", "luz")
-        community.wait_for_output("paz", "meshctl members", "You are both behind NAT")
+        community.wait_for_output("paz", "meshctl members eva", "You are both behind NAT")
         community.wait_for_status("eva", "both servers are behind NAT")
         assert not community.member("luz", "eva")["is_behind_nat"]
 

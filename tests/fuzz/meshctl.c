@@ -44,6 +44,8 @@ static const struct query {
         {"metrics", command_metrics, NULL},
         {"quarantine-notice", command_quarantine_notice, NULL},
         {"alert", command_alert, "resolved"},
+        {"member", command_members, "ana"},
+        {"domain", command_domain_list_all, NULL},
 };
 
 static struct bytes responses; /* meshd's remaining responses */

@@ -58,7 +58,7 @@ def test_a_message_is_traced_while_queued_after_delivery_and_in_quarantine(commu
 
     for name in ("luz", "ana"):  # after a slow listing, ana may pause for longer than luz's meshctl waits
         wait_until(f"`meshctl queue` at {name} lists the message", lambda: lists_the_message(name))
-    community.wait_for_output("rosa", "meshctl members", "Queued for friends: at least 1")
+    community.wait_for_output("rosa", "meshctl members ana", "Queue: at least 1")
 
     luz.sh(f"systemctl start {INGRESS}")
     community.wait_for_output("luz", f"meshctl trace {MARTA} --since 1h", "Delivered: relayed by ana")

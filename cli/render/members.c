@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The community as this server sees it: `members`, `members MEMBER` and `domain list --all`.
+ */
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/output.h"
+#include "cli/render/age.h"
+#include "cli/render/member_text.h"
+#include "cli/render/render.h"
+#include "cli/render/summary.h"
+#include "cli/render/table.h"
+
+enum {
+	DOMAIN_WIDTH = 28, /* in the member table */
+	LABEL_WIDTH = 16,
+	ITEMS_SHOWN = 20, /* of each list in a member's details */
+};
+
+static const char *const contact_styles[CONTACTS] = {
+        [CONTACT_SELF] = "",
+        [CONTACT_CONNECTED] = STYLE_GOOD,
+        [CONTACT_NOT_CONNECTED] = STYLE_BAD,
+        [CONTACT_HEARD] = "",
+        [CONTACT_NO_NEWS] = STYLE_WARNING,
+};
+
+static const char *word_at(const json_t *list, size_t index)
+{
+	const char *text = json_string_value(json_array_get(list, index));
+
+	return text != NULL ? command_word(text) : "-";
+}
+
+/* --- The member table --- */
+
+static void print_queue_cell(FILE *out, const json_t *member)
+{
+	const json_t *queue = field_object(member, "queue");
+	long long messages = field_integer(queue, "messages_min");
+
+	if (!field_flag(member, "offers_relay"))
+		fputs("-", out);
+	else if (queue == NULL || member_contact(member) == CONTACT_NOT_CONNECTED)
+		fputs("?", out);
+	else if (field_flag(queue, "is_full"))
+		fprintf(out, STYLE_WARNING "%s" STYLE_END, _("full"));
+	else
+		fprintf(out, "%lld%s", messages, messages > 0 ? "+" : "");
+}
+
+static void print_member_row(FILE *out, const json_t *member)
+{
+	const json_t *domains = json_object_get(member, "domains");
+
+	fprintf(out, "%s\t%s%s" STYLE_END "\t%s\t", member_label(member).text,
+	        contact_styles[member_contact(member)], contact_label(member).text,
+	        roles_label(member, "-").text);
+	print_queue_cell(out, member);
+	fprintf(out, "\t%s", shortened(word_at(domains, 0), DOMAIN_WIDTH).text);
+	if (json_array_size(domains) > 1)
+		fprintf(out, " +%zu", json_array_size(domains) - 1);
+	fputc('\n', out);
+}
+
+void render_members(FILE *out, const json_t *view)
+{
+	const char *example = NULL;
+	struct table table;
+
+	table_init(&table);
+	fprintf(table.rows, "%s\n", _("NAME\tCONTACT\tROLES\tQUEUE\tDOMAINS"));
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		const json_t *member = json_array_get(view, i);
+
+		print_member_row(table.rows, member);
+		if (example == NULL && member_contact(member) == CONTACT_NOT_CONNECTED)
+			example = field_word(member, "name");
+	}
+	table_print(&table, out);
+	if (json_array_size(view) > 1)
+		fprintf(out,
+		        _("\nRoles, queues and domains are each member's own claims. For details, run:\n"
+		          "  meshctl members %s\n"),
+		        example != NULL ? example : _("MEMBER"));
+	else
+		fputs(_("\nNo friends yet. To add one, run:\n"
+		        "  meshctl friend add\n"),
+		        out);
+}
+
+/* --- One member --- */
+
+/* Prints a labeled line, unless `value` is empty. */
+static void print_field(FILE *out, const char *label, const char *value)
+{
+	if (value[0] == '\0')
+		return;
+	print_cell(out, label, LABEL_WIDTH);
+	fprintf(out, "%s\n", value);
+}
+
+/* Prints a labeled list of members or words, wrapped between items. Prints nothing if it is empty. */
+static void print_list(FILE *out, const char *label, const json_t *list)
+{
+	size_t count = json_array_size(list);
+	int cursor = LABEL_WIDTH;
+
+	if (count == 0)
+		return;
+	print_cell(out, label, LABEL_WIDTH);
+	for (size_t i = 0; i < count && i <= ITEMS_SHOWN; i++) {
+		const json_t *item = json_array_get(list, i);
+		struct label name = json_is_object(item)
+		                            ? member_label(item)
+		                            : shortened(word_at(list, i), SCREEN_WIDTH - LABEL_WIDTH);
+
+		if (i == ITEMS_SHOWN)
+			snprintf(name.text, sizeof name.text, _("and %zu more"), count - i);
+		if (i > 0 && cursor + (int)strlen(name.text) + 2 > SCREEN_WIDTH) {
+			fprintf(out, ",\n%*s", LABEL_WIDTH, "");
+			cursor = LABEL_WIDTH;
+		}
+		cursor += fprintf(out, "%s%s", cursor > LABEL_WIDTH ? ", " : "", name.text);
+	}
+	fputc('\n', out);
+}
+
+static void print_relation(FILE *out, const json_t *member)
+{
+	const char *name = field_word(member, "name");
+	char text[256];
+
+	if (field_flag(member, "is_self"))
+		snprintf(text, sizeof text, _("%s is this server."), name);
+	else if (field_flag(member, "is_friend"))
+		snprintf(text, sizeof text, _("%s is your friend."), name);
+	else if (field_flag(member, "in_grace_period"))
+		snprintf(text, sizeof text,
+		        _("%s is no longer a member. Its MX name is kept for up to 14 days."), name);
+	else if (field_equals(member, "sponsor", ""))
+		snprintf(text, sizeof text, _("%s is no longer your friend."), name);
+	else
+		snprintf(text, sizeof text,
+		        _("%s is not your friend. You know this member through %s, %lld links away."), name,
+		        field_word(member, "sponsor"), field_integer(member, "distance"));
+	print_wrapped(out, 0, text);
+}
+
+/* Prints what this server knows first-hand. */
+static void print_observations(FILE *out, const json_t *member)
+{
+	long long delivered = field_integer(member, "delivered_messages");
+	enum contact contact = member_contact(member);
+
+	print_field(out, _("Key:"), field_word(member, "key"));
+	print_field(out, _("VPN address:"), field_word(member, "listed_address"));
+	if (contact != CONTACT_SELF) {
+		print_cell(out, _("Contact:"), LABEL_WIDTH);
+		fprintf(out, "%s%s" STYLE_END, contact_styles[contact], contact_label(member).text);
+		if (contact == CONTACT_HEARD)
+			fputs(_(", through other members"), out);
+		if (contact == CONTACT_NOT_CONNECTED && json_object_get(member, "heard_age_s") != NULL)
+			fprintf(out, _(", last heard %s"),
+			        ago_label(field_integer(member, "heard_age_s")).text);
+		fputc('\n', out);
+	}
+	if (delivered > 0) {
+		print_cell(out, _("Relayed to you:"), LABEL_WIDTH);
+		fprintf(out,
+		        ngettext("%lld message in 30 days\n", "%lld messages in 30 days\n",
+		                (unsigned long)delivered),
+		        delivered);
+	}
+}
+
+static void print_queue_level(FILE *out, const json_t *queue)
+{
+	long long messages = field_integer(queue, "messages_min");
+	long long age_s = field_integer(queue, "oldest_age_min_s");
+
+	print_cell(out, _("Queue:"), LABEL_WIDTH);
+	if (messages > 0)
+		fprintf(out,
+		        ngettext("at least %lld message", "at least %lld messages", (unsigned long)messages),
+		        messages);
+	else
+		fputs(_("empty"), out);
+	if (age_s > 0)
+		fprintf(out, _(", oldest over %s"), age_text(age_s).text);
+	fputc('\n', out);
+	if (field_flag(queue, "is_full"))
+		print_indented(out, LABEL_WIDTH, _("Its disk or a friend's queue quota is full."));
+}
+
+static void print_related_members(FILE *out, const json_t *member, const json_t *members)
+{
+	json_t *friends = json_array(), *relays = json_array(), *served = json_array();
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		json_t *other = json_array_get(members, i);
+
+		if (member_lists(member, "friends", other))
+			json_array_append(friends, other);
+		if (member_lists(member, "relays", other) &&
+		        json_array_size(json_object_get(member, "domains")) > 0)
+			json_array_append(relays, other);
+		if (member_lists(other, "relays", member) &&
+		        json_array_size(json_object_get(other, "domains")) > 0)
+			json_array_append(served, other);
+	}
+	print_list(out, _("Friends:"), friends);
+	print_list(out, _("Relays:"), relays);
+	print_list(out, _("Relays for:"), served);
+	json_decref(friends);
+	json_decref(relays);
+	json_decref(served);
+}
+
+/* Prints the contents of the member's card and beacon. */
+static void print_claims(FILE *out, const json_t *member, const json_t *members)
+{
+	const char *software = field_text(member, "software");
+
+	if (!field_flag(member, "is_self"))
+		fprintf(out, "\n%s\n", _("Reported by this member, not verified:"));
+	if (!field_equals(member, "vpn_address", field_text(member, "listed_address")))
+		print_field(out, _("VPN address:"), field_word(member, "vpn_address"));
+	print_field(out, _("Public IPv4:"), field_word(member, "public4"));
+	print_field(out, _("Public IPv6:"), field_word(member, "public6"));
+	if (software[0] != '\0') {
+		print_cell(out, _("Software:"), LABEL_WIDTH);
+		fprintf(out, "\"%.*s\"\n", (int)strcspn(software, "\""), software);
+	}
+	print_field(out, _("Roles:"), roles_label(member, "").text);
+	if (field_object(member, "queue") != NULL)
+		print_queue_level(out, field_object(member, "queue"));
+	print_list(out, _("Domains:"), json_object_get(member, "domains"));
+	print_related_members(out, member, members);
+}
+
+/* Returns a paragraph about anything that needs the operator's attention, or NULL. */
+static const char *advice_text(const json_t *member)
+{
+	enum contact contact = member_contact(member);
+
+	if (field_flag(member, "is_behind_nat"))
+		return _("You are both behind NAT. For the fix, run:\n"
+		         "  meshctl status");
+	if (contact == CONTACT_NOT_CONNECTED && field_flag(member, "names_us"))
+		return _("They have added your key line. If their server is up, run on both servers:\n"
+		         "  meshctl doctor");
+	if (contact == CONTACT_NOT_CONNECTED)
+		return _("They may not have added your key line. If they have, run on both servers:\n"
+		         "  meshctl doctor");
+	if (field_flag(member, "delivers_no_mail"))
+		return _("This relay is not delivering any mail to you. For details, run:\n"
+		         "  meshctl status");
+	if (field_flag(member, "requests_friendship"))
+		return _("This member has sent you a friend request. For details, run:\n"
+		         "  meshctl status");
+	if (contact == CONTACT_NO_NEWS)
+		return _("News travels through other members, so this server may still be running.");
+	return NULL;
+}
+
+void render_member(FILE *out, const json_t *view)
+{
+	const json_t *member = field_object(view, "member");
+	const char *advice = advice_text(member);
+
+	print_relation(out, member);
+	fputc('\n', out);
+	print_observations(out, member);
+	if (field_flag(member, "has_card"))
+		print_claims(out, member, json_object_get(view, "members"));
+	if (advice != NULL)
+		fprintf(out, "\n%s\n", advice);
+}
+
+/* --- The community's domains --- */
+
+static void print_claim_row(FILE *out, const json_t *claim)
+{
+	const json_t *relays = json_object_get(claim, "relays");
+
+	fprintf(out, "%s\t%s\t%s", field_word(claim, "domain"),
+	        member_label(field_object(claim, "member")).text, json_array_size(relays) == 0 ? "-" : "");
+	print_members(out, relays);
+	if (field_flag(claim, "has_conflict"))
+		fprintf(out, "\t" STYLE_WARNING "%s" STYLE_END, _("(conflict)"));
+	fputc('\n', out);
+}
+
+void render_claims(FILE *out, const json_t *view)
+{
+	struct table table;
+
+	if (json_array_size(view) == 0) {
+		fprintf(out, "%s\n", _("No member has added a domain yet."));
+		return;
+	}
+	table_init(&table);
+	fprintf(table.rows, "%s\n", _("DOMAIN\tCLAIMED BY\tRELAYS"));
+	for (size_t i = 0; i < json_array_size(view); i++)
+		print_claim_row(table.rows, json_array_get(view, i));
+	table_print(&table, out);
+	fputs(_("\nAnyone can claim a domain, but its MX record decides who gets the mail.\n"
+	        "To check one that you host or relay for, run:\n"
+	        "  meshctl why DOMAIN\n"),
+	        out);
+}
