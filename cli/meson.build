@@ -1,6 +1,6 @@
 # meshctl edits the configuration directly and queries meshd for all state. Tests link the library.
 cli_deps = [store_dep, jansson, dependency('libcrypto'), dependency('libmicrohttpd', version: '>=0.9.73'),
-  dependency('intl')]
+  dependency('intl'), cc.find_library('m')]
 
 # Converts the style sheet to a C array initializer.
 page_style = custom_target('page_style', input: 'web/page.css', output: 'page.css.inc', capture: true,
@@ -85,6 +85,7 @@ cli_lib = static_library('cli',
   'web/page_community.c',
   'web/page_events.c',
   'web/page_relays.c',
+  'web/page_mesh.c',
   'web/page_outbound.c',
   'web/tone.c',
   page_style,

@@ -12,6 +12,7 @@
 #include "cli/web/html.h"
 #include "cli/web/page_community.h"
 #include "cli/web/page_events.h"
+#include "cli/web/page_mesh.h"
 #include "cli/web/page_outbound.h"
 #include "cli/web/page_relays.h"
 #include "cli/web/tone.h"
@@ -189,6 +190,7 @@ void page_write(FILE *out, const json_t *answers)
 		page_write_relay_week(out, status);
 		page_write_outbound(out, status);
 	}
+	page_write_mesh(out, json_object_get(answers, "members"));
 	page_write_friends(out, answers);
 	html(out, "<div class='columns'>\n");
 	write_queues(out, json_object_get(answers, "queue"));

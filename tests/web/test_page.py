@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests the status page in Chromium. Set SCREENSHOTS=DIRECTORY to save each layout."""
 
+import itertools
 import os
 
 import pytest
 
 from tests.support.browser import Browser
+from tests.web.communities import community
 
 pytestmark = pytest.mark.slow
 
@@ -70,6 +72,27 @@ def test_shows_queued_mail_and_delivered_backlog(site, browser):
         "To read queued mail in the meantime:\n  meshctl rescue Maildir",
         "ana and rosa delivered 12 queued messages, most recently 3h 3min ago.",
     ]
+
+
+@pytest.mark.parametrize(
+    "size, friends, drawn", [(2, 1, 2), (9, 3, 9), (30, 5, 30), (1000, 12, 13), (300, 256, 64)]
+)
+@pytest.mark.parametrize("width, language, scheme", [(1000, "en", "light"), (360, "es", "dark")])
+def test_community_diagram_is_legible(site, browser, size, friends, drawn, width, language, scheme):
+    site.answers["members"] = community(size, friends)[::-1]
+    browser.open(site.url, width, language, scheme)
+    if directory := os.environ.get("SCREENSHOTS"):
+        browser.evaluate("document.querySelectorAll('body > :not(#mesh)').forEach(each => each.remove())")
+        browser.screenshot(f"{directory}/community-{size}-{width}.png")
+    ring, *labels = browser.each(".ring, .ring text", "e.getBoundingClientRect().toJSON()")
+    axes = (("left", "right"), ("top", "bottom"))
+    assert len(labels) == drawn
+    for label in labels:
+        assert all(ring[start] <= label[start] and label[end] <= ring[end] for start, end in axes)
+    for a, b in itertools.combinations(labels, 2):
+        assert any(a[end] <= b[start] or b[end] <= a[start] for start, end in axes)
+    assert len(browser.each(".chords .bad", "e.tagName")) == (friends > 1)
+    assert sum(map(int, browser.each(".legend svg + b"))) == size
 
 
 def test_each_friend_has_a_row(site, browser):

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The status page's diagram of the community: a ring of members, with a chord for each friendship.
+ */
+#pragma once
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Writes the section for meshd's `members` response. Writes nothing if this server is the only member. */
+void page_write_mesh(FILE *out, const json_t *members);
