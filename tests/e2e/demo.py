@@ -23,12 +23,14 @@ BOLD, DIM, GREEN, PLAIN = ("\033[1m", "\033[2m", "\033[32m", "\033[0m") if sys.s
 SHOWN_WITH_OUTPUT = (
     "meshctl status",
     "meshctl check",
+    "meshctl members",
     "meshctl queue",
     "meshctl quarantine list",
     "meshctl setup relay",
     "meshctl setup exit",
     "meshctl dnssec",
     outbound_setup.SETUP,
+    scenario.ALL_DOMAINS,
     scenario.RESCUE,
     scenario.FORGERY,
     scenario.RELAYED,
@@ -48,6 +50,7 @@ but most commands are omitted."""
 TRANSCRIBED = {
     scenario.luz_joins_with_her_domain: ("meshctl friend", "meshctl domain", "meshctl setup"),
     scenario.eva_joins_without_a_public_address: "meshctl status",
+    scenario.news_spreads_beyond_friends: ("meshctl members", "meshctl domain"),
     scenario.a_forger_is_refused: scenario.FORGERY,
     scenario.the_community_turns_dane_on: scenario.VERIFIED,
     scenario.eva_sends_through_rosa: "meshctl status",

@@ -28,6 +28,7 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
 RELAYED = f"meshctl trace marta@{ROSA}"
 VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
+ALL_DOMAINS = "meshctl domain list --all"
 RESCUE = "meshctl rescue Maildir"
 BANK, FORGER = "service@bank.example", "203.0.113.66"
 FORGERY = (
@@ -105,21 +106,34 @@ def luz_changes_her_mx(community):
 
 
 def eva_joins_without_a_public_address(community):
-    """eva's ISP blocks all inbound connections. Her two domains receive mail through rosa and paz."""
+    """eva's ISP blocks all inbound connections. She receives her mail through rosa and paz."""
     eva = community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA, SHOP)
     eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
     community.befriend("eva", "rosa", "paz")
-    community.run("eva", f"meshctl domain add {EVA} {SHOP}")
+    community.run("eva", f"meshctl domain add {EVA}")
     community.run("eva", "meshctl setup home --yes")
-    for domain in (EVA, SHOP):
-        community.set_mx(domain, f"10 {community.mx('eva')}.")
+    community.set_mx(EVA, f"10 {community.mx('eva')}.")
     community.run("eva", "meshctl check")
     community.wait_for_status("eva", "mail is arriving")
-    community.mail.deliver(*[f"marta@{EVA}", f"pepe@{SHOP}"] * 4)
+    community.mail.deliver(*[f"marta@{EVA}"] * 4)
     community.run("eva", "meshctl status")
     wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
+
+
+def news_spreads_beyond_friends(community):
+    """eva adds a domain for her shop. luz is not her friend, but their mutual friends pass the news on, and
+    luz sees the domain a moment later."""
+    community.wait_for_output("luz", "meshctl members", EVA)
+    assert f"{EVA}\n" in community.run("luz", "meshctl members")
+    community.run("eva", f"meshctl domain add {SHOP}")
+    community.wait_for_output("luz", ALL_DOMAINS, f"{SHOP} eva (via ")
+    community.run("luz", ALL_DOMAINS)
+    community.set_mx(SHOP, f"10 {community.mx('eva')}.")
+    community.check("eva")
+    community.wait_until_mail_arrives("eva")
+    community.mail.deliver(*[f"pepe@{SHOP}"] * 4)
 
 
 def a_forger_is_refused(community):
@@ -373,6 +387,7 @@ FOUNDING_STEPS = (
     eva_joins_without_a_public_address,
 )
 DEMO_STEPS = FOUNDING_STEPS + (
+    news_spreads_beyond_friends,
     a_forger_is_refused,
     the_community_turns_dane_on,
     eva_sends_through_rosa,
