@@ -10,12 +10,20 @@ import sys
 import time
 from pathlib import Path
 
-from tests.bench import cgroups, core, gossip, growth, idle, mail, page, relay, report
+from tests.bench import cgroups, core, gossip, growth, idle, mail, page, relay, report, view
 from tests.bench.usage import wait_until_idle
 from tests.support import sandbox
 from tests.support.build import Build
 
-SUITES = {"relay": relay, "idle": idle, "mail": mail, "gossip": gossip, "growth": growth, "core": core}
+SUITES = {
+    "relay": relay,
+    "idle": idle,
+    "mail": mail,
+    "gossip": gossip,
+    "growth": growth,
+    "view": view,
+    "core": core,
+}
 SILENCE_SECONDS = 600  # kill a suite that reports nothing for this long
 
 
