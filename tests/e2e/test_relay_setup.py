@@ -319,6 +319,7 @@ def test_serves_renewed_certificate_only_for_operators_names(community):
     ana.sh(f"meshctl config set certificate {KEY} {CHAIN}.new")
     wait_for_certificate_warning(ana, None)
     ana.sh(f"mv {CHAIN}.new {CHAIN}; meshctl config set certificate {KEY} {CHAIN}")
+    ana.sh("systemctl reload postfix")  # an smtpd that started without the certificate refuses STARTTLS
 
 
 def test_regenerates_edited_or_deleted_config(community):

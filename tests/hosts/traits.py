@@ -364,12 +364,16 @@ def backup_mx_for_third_party(host):
     )
 
 
+# As a renewal hook and our timer would. An smtpd that started with bad files refuses STARTTLS until it exits.
+_RELOAD_CERTIFICATE = "systemctl try-reload-or-restart postfix; meshctl relay-config"
+
+
 @trait(provides="certificate", excludes="no_relay", cause="certificate")
 def certificate_goes_missing(host):
     yield
-    host.sh(f"mv {servers.CHAIN} {servers.CHAIN}.gone; meshctl relay-config")  # as its timer does
+    host.sh(f"mv {servers.CHAIN} {servers.CHAIN}.gone; {_RELOAD_CERTIFICATE}")
     host.manual_steps["certificate"] = lambda: host.sh(
-        f"cp {servers.CHAIN}.gone {servers.CHAIN}; meshctl relay-config"
+        f"cp {servers.CHAIN}.gone {servers.CHAIN}; {_RELOAD_CERTIFICATE}"
     )
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
@@ -379,8 +383,10 @@ def certificate_does_not_match(host):
     """A renewal has written the new certificate, but not its key."""
     yield
     servers.make_certificate(host.machine, key="/tmp/new.key")
-    host.sh("meshctl relay-config")
-    host.manual_steps["certificate"] = lambda: host.sh(f"cp /tmp/new.key {servers.KEY}; meshctl relay-config")
+    host.sh(_RELOAD_CERTIFICATE)
+    host.manual_steps["certificate"] = lambda: host.sh(
+        f"cp /tmp/new.key {servers.KEY}; {_RELOAD_CERTIFICATE}"
+    )
     assert host.offer(host.machine.public, f"marta@{FRIENDS_DOMAIN}").startswith("2")
 
 
