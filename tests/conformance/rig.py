@@ -258,7 +258,7 @@ class Meshd:
 
     def write(self, name, text):
         """Replaces a configuration file."""
-        sandbox.write(f"{self._etc}/{name}", text)
+        sandbox.replace(f"{self._etc}/{name}", text)
 
     def set_friends(self, friends, blocked):
         """Writes `blocked` first, so that a reload in between does not treat a blocked friend as just

@@ -99,7 +99,7 @@ def test_the_ds_of_the_removed_publisher_is_deleted(c):
 def test_resolvers_validate_diverged_27_day_old_zones(c):
     """Sets the signers' clocks back, because not all resolvers' clocks can be advanced."""
     for name in ("paz", "ana"):
-        c[name].write("/etc/clock", "-27d")
+        set_clock(c[name], "-27d")
         restart_meshd(c, name, FAKETIME)
     c["paz"].sh(f"systemctl stop {MESHD}")
     host = f"ana-{c.names[0][:8]}.{POOL}"

@@ -279,25 +279,26 @@ class Home:
         """Restores the configuration, empties the state, and starts the ingress."""
         self.stop()
         sandbox.run("find", STATE, "-mindepth", "1", "-delete")
-        (ETC / "meshd.conf").write_text(SETTINGS)
-        (ETC / "domains").write_text("luz.test\n")
-        (ETC / "blocked").write_text("")
+        sandbox.replace(ETC / "meshd.conf", SETTINGS)
+        sandbox.replace(ETC / "domains", "luz.test\n")
+        sandbox.replace(ETC / "blocked", "")
         self.set_consent(True)
         self.admit(until=0)
         self.add_rules()
         self.start()
 
     def configure(self, lines):
-        (ETC / "meshd.conf").write_text(SETTINGS + lines + "\n")
+        sandbox.replace(ETC / "meshd.conf", SETTINGS + lines + "\n")
 
     def set_consent(self, is_allowed):
         ana = f"ana {key_text('ana')} {ANA_VPN}" + is_allowed * " allowed"
-        (ETC / "friends").write_text(f"{ana}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
+        sandbox.replace(ETC / "friends", f"{ana}\nrosa {key_text('rosa')} {ROSA_VPN}\n")
 
     def admit(self, until, **more):
         ana = {"key": key_text("ana"), "pin": self.ana.pin, "public4": ANA_PUBLIC, "public6": None}
-        (VAR / "new").write_text(json.dumps({"relays": [{**ana, "until_s": until}], **more}))
-        (VAR / "new").rename(VAR / "ingress-relays.json")
+        sandbox.replace(
+            VAR / "ingress-relays.json", json.dumps({"relays": [{**ana, "until_s": until}], **more})
+        )
 
     def add_rules(self, *port):
         path = f"{os.path.dirname(self.program)}:{os.environ['PATH']}"

@@ -141,8 +141,8 @@ def test_relay_can_resume_its_tls_session_while_it_is_admitted(home, server):
 
 def test_blocked_relay_is_cut_off_without_meshd(home, server):
     session = home.connect()
-    (rig.ETC / "friends").write_text("")
-    (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
+    sandbox.replace(rig.ETC / "friends", "")
+    sandbox.replace(rig.ETC / "blocked", f"{rig.key_text('ana')} ana\n")
     assert home.connect().greeting == ""
     assert session.send().startswith("421")
     assert not server.deliveries
@@ -237,7 +237,7 @@ def test_uses_last_valid_config_after_typo_and_reboot(home):
     moved = rig.Server(2526)
     home.configure("home localhost 2526")
     home.add_rules()
-    (rig.ETC / "domains").write_text("shop.test\n")  # an edit that only the running ingress sees
+    sandbox.replace(rig.ETC / "domains", "shop.test\n")  # an edit that only the running ingress sees
     assert home.connect().send(to="<luz@shop.test>").startswith("250")
     home.configure("hmoe localhost 2526")
     assert home.connect().send(to="<luz@shop.test>").startswith("250")

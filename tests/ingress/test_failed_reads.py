@@ -30,8 +30,8 @@ def out_of_descriptors(home):
 
 def test_relay_is_blocked(home):
     with out_of_descriptors(home):
-        (rig.ETC / "friends").write_text("")
-        (rig.ETC / "blocked").write_text(f"{rig.key_text('ana')} ana\n")
+        sandbox.replace(rig.ETC / "friends", "")
+        sandbox.replace(rig.ETC / "blocked", f"{rig.key_text('ana')} ana\n")
     assert home.connect().greeting == ""
 
 

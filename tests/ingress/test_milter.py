@@ -325,8 +325,8 @@ def test_rechecks_relay_admission_on_resumed_session(home, server, milter):
     assert deliver(milter)[0].startswith("y451")
     home.set_consent(True)
     assert deliver(milter) == (CONTINUE, DISCARD)
-    (ETC / "friends").write_text("")
-    (ETC / "blocked").write_text(f"{key_text('ana')} ana\n")
+    sandbox.replace(ETC / "friends", "")
+    sandbox.replace(ETC / "blocked", f"{key_text('ana')} ana\n")
     assert deliver(milter) == (RETRY, RETRY) and len(server.deliveries) == 2
 
 

@@ -49,7 +49,7 @@ def configure_exits(home, *names):
     home.stop()
     home.configure("\n".join(f"exit {name}" for name in names))
     friends = (f"{name} {rig.key_text(name)} {address} allowed\n" for name, address in ADDRESSES.items())
-    (rig.ETC / "friends").write_text("".join(friends))
+    sandbox.replace(rig.ETC / "friends", "".join(friends))
     roster = json.loads((rig.VAR / "ingress-relays.json").read_text())
     roster["exits"] = [{"key": rig.key_text(name), "pin": getattr(home, name).pin} for name in ADDRESSES]
     (rig.VAR / "ingress-relays.json").write_text(json.dumps(roster))

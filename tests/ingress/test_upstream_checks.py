@@ -82,7 +82,7 @@ def rejected_domains():
 )
 def test_detects_domain_missing_from_server(home, server, clients, reply, is_lacking):
     server.replies_to = {client: {"RCPT TO:<postmaster@shop": reply} for client in clients}
-    (rig.ETC / "domains").write_text("luz.test\nshop.test\n")
+    sandbox.replace(rig.ETC / "domains", "luz.test\nshop.test\n")
     probe_again(home)
     assert rejected_domains() == is_lacking * ["shop.test"]
     assert home.connect().send().startswith("250")
@@ -93,7 +93,7 @@ def test_detects_domain_missing_from_server(home, server, clients, reply, is_lac
 
 
 def test_rejected_domains_do_not_mark_server_as_failed(home, server):
-    (rig.ETC / "domains").write_text("art.test\nluz.test\nshop.test\n")
+    sandbox.replace(rig.ETC / "domains", "art.test\nluz.test\nshop.test\n")
     probe_again(home)
     server.replies = {f"RCPT TO:<postmaster@{name}": "550 No" for name in ("art", "shop")}
     probe_again(home)

@@ -161,6 +161,12 @@ def write(path, text, mode=0o644):
     os.chmod(path, mode)
 
 
+def replace(path, text):
+    """Like write(), but atomic, for a file that a running daemon reads."""
+    write(f"{path}.new", text)
+    os.rename(f"{path}.new", path)
+
+
 def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
     """Polls `predicate` until it returns a true value, and returns that value.
 
