@@ -321,7 +321,7 @@ def rosa_blocks_eva(community):
     # rosa's name server now lists no relay for eva. Senders retry until their resolver happens to ask ana's,
     # for both the addresses and the TLSA records. We skip to that moment.
     with community.resolver_avoids(community["rosa"].public):
-        community.external.sh("postfix reload")  # each of its smtp processes caches TLSA records too
+        community.external.sh("systemctl reload postfix")  # its smtp processes cache TLSA records too
         community.mail.wait(numbers)
 
 

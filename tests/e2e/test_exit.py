@@ -264,7 +264,7 @@ def test_behind_nat_the_operators_server_sees_the_public_address(community):
     """SPEC 8.15, 9.4"""
     rosa = community["rosa"]
     rosa.run("postconf", "-e", f"smtpd_recipient_restrictions = permit_mynetworks, {add_policyd_spf(rosa)}")
-    rosa.sh("postfix reload")
+    rosa.sh("systemctl reload postfix")
     send(community, f"pepe@{ROSA}", "operator", at="rosa")
     assert re.match(f"Pass.*client-ip={rosa.public};", wait_for_message(rosa, "operator")["Received-SPF"])
 
@@ -301,7 +301,7 @@ def test_undo_exit_keeps_relay(community):
 
 def test_queued_outbound_mail_fills_the_quota(community):
     """SPEC 8.12"""
-    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; systemctl reload postfix")
     community.run("rosa", "meshctl config set outbound_limit 200; meshctl config set queue_quota 1 10")
     for sender in "", MARTA:
         send(community, EXTERNAL_SENDER, "spam", sender=sender, at="rosa")
@@ -313,7 +313,7 @@ def test_queued_outbound_mail_fills_the_quota(community):
 def test_does_not_send_blocked_friends_queued_mail(community):
     """SPEC 8.15"""
     assert "will bounce" in community.run("rosa", "meshctl block luz")
-    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
     assert MARTA in community.wait_for_output("rosa", f"postqueue -c {RELAY_CONFIG} -j", "route on hold")

@@ -135,9 +135,9 @@ def test_stale_address_fails_and_missing_address_warns(community):
 
 
 def test_live_mail_passes_through_friend(community):
-    community.external.sh(f"postconf -e 'relayhost=[{community['ana'].public}]'; postfix reload 2>/dev/null")
+    community.external.sh(f"postconf -e 'relayhost=[{community['ana'].public}]'; systemctl reload postfix")
     community.mail.deliver(f"marta@{LUZ}")
-    community.external.sh("postconf -X relayhost; postfix reload 2>/dev/null")
+    community.external.sh("postconf -X relayhost; systemctl reload postfix")
     wait_until("luz counts it for ana", lambda: "ana" in community.delivering_relays("luz"), SECONDS)
 
 

@@ -163,12 +163,12 @@ def test_the_screens_show_outbound_mail(community, luz):
 
 
 def test_reports_mail_stuck_on_exit(community, luz):
-    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; systemctl reload postfix")
     send_by_postfix(community, luz, "stuck")
     wait_until("the exit has tried", lambda: "delay_reason" in community.queue("vps"), SECONDS, interval=1)
     community["vps"].sh("meshctl check")
     assert "Try again later" in community.wait_for_details("luz", "Mail to 1 recipient has been stuck")
-    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     assert " 1 outbound" in community["vps"].sh("meshctl queue flush luz")
     wait_for_message(community, "stuck")
 
@@ -183,7 +183,7 @@ def test_a_mistyped_address_is_reported_without_a_warning(community, luz):
 
 @pytest.mark.remedy("outbound_bounces")
 def test_a_receiver_rejects_everything(community, luz):
-    community.external.sh("postconf -e smtpd_data_restrictions=reject; postfix reload")
+    community.external.sh("postconf -e smtpd_data_restrictions=reject; systemctl reload postfix")
     for _ in range(3):
         send_by_postfix(community, luz, "rejected")
     community.wait_for_details("luz", "6 messages, 4 bounced")
@@ -194,7 +194,7 @@ def test_a_receiver_rejects_everything(community, luz):
     finding = check_for(community, "outbound_bounces")
     assert "554 5.7.1" in finding["reason"] and community.status("luz")["outbound"]["state"] == "broken"
     assert luz.sh(re.search(r"run:\n  (.*)", finding["remedy"])[1]).count("Bounced:") == 4
-    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     send_by_postfix(community, luz, "accepted again")
     wait_for_message(community, "accepted again")
     check_until_gone(community, "outbound_bounces")
@@ -218,7 +218,7 @@ def test_the_documented_steps_delete_only_the_spam(community, luz):
     entry = (SOURCE / "doc/troubleshooting.md").read_text().partition("## A stolen password")[2]
     hold, at_home, clean_up = re.findall(r"(?:^    .*\n)+", entry, re.M)[:3]
     vps, stolen = community["vps"], f"pepe@{LUZ}"
-    community.external.sh("postconf -e smtpd_data_restrictions=defer; postfix reload")
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; systemctl reload postfix")
     for sender, subject in (stolen, "spam"), (stolen, "spam"), ("<>", "vacation"), (MARTA, "genuine"):
         luz.run("sendmail", "-i", "-f", sender, EXTERNAL_SENDER, input=signed_message(luz, subject))
     wait_until("all are deferred", lambda: community.queue("vps").count('"outbound: ') == 4, SECONDS, 1)
@@ -229,7 +229,7 @@ def test_the_documented_steps_delete_only_the_spam(community, luz):
     community.wait_for_output("luz", "postqueue -j", '"deferred"')
 
     assert re.search("hold: [1-9] inbound, 4 outbound", vps.sh(hold))  # test messages are inbound too
-    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     assert " 0 outbound" in vps.sh("meshctl queue flush luz")
     luz.sh(f"{at_home}systemctl start {INGRESS}")
     assert stolen not in luz.sh("postqueue -j")

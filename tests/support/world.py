@@ -172,7 +172,7 @@ class World:
             "postconf -M 'spf/unix=spf unix - n n - 0 spawn "
             f"user=nobody argv=/usr/bin/python3 {program}' && "
             "postconf -e 'smtpd_recipient_restrictions = permit_mynetworks, "
-            "check_policy_service unix:private/spf' && postfix reload"
+            "check_policy_service unix:private/spf' && systemctl reload postfix"
         )
 
     # --- DNS ---

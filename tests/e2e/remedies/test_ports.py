@@ -167,7 +167,7 @@ def test_the_printed_change_closes_the_high_port(community, luz):
 
 
 def test_reports_missing_best_mx_transport(community, luz):
-    luz.sh("postconf -X best_mx_transport; postfix reload")
+    luz.sh("postconf -X best_mx_transport; systemctl reload postfix")
     remedy = check_for(community, "luz", "own_server_unsafe/mail_loop")["remedy"]
     output = luz.sh(f"{fix_commands(remedy)[0]} --yes", check=False)
     luz.sh(re.search(r"^  (.*best_mx_transport=.*)$", output, re.M)[1])
