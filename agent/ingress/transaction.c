@@ -134,13 +134,15 @@ static void record_bounce(const struct transaction *transaction)
 	uint8_t *start = allocate(DSN_SCANNED_MAX, 1);
 	ssize_t length = pread(transaction->spool.fd, start, DSN_SCANNED_MAX, 0);
 	struct bytes report = dsn_find_report(bytes_of(start, length > 0 ? (size_t)length : 0));
-	struct dsn_failure failure;
+	struct dsn_failure failure, worst = {.is_routine = true};
 
 	for (unsigned i = 0; i < RECIPIENTS_MAX && dsn_next_failure(&report, &failure); i++) {
-		if (i == 0)
-			bounces_record(&transaction->ingress->status.smarthost.bounces, &failure, time(NULL));
+		if (worst.is_routine)
+			worst = failure;
 		log_bounce(transaction, &failure);
 	}
+	if (reason_is_set(&worst.diagnostic))
+		bounces_record(&transaction->ingress->status.smarthost.bounces, &worst, time(NULL));
 	free(start);
 }
 

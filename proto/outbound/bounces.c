@@ -20,30 +20,33 @@ static bool has_series_ended(const struct bounces *bounces, int64_t now_s)
 	       (bounces->retried_s != 0 && bounces->retried_s < now_s - BOUNCE_DELAY_S);
 }
 
+static bool is_in_bounced_domain(const struct bounces *bounces, const char *recipient)
+{
+	return strcmp(mail_address_domain(recipient).text, mail_address_domain(bounces->recipient).text) == 0;
+}
+
 void bounces_record_message(
         struct bounces *bounces, const struct mailbox *recipients, unsigned count, int64_t now_s)
 {
-	const struct domain_name bounced = mail_address_domain(bounces->recipient);
-
 	get_today(bounces, now_s)->messages++;
 	for (unsigned i = 0; i < count && bounces->retried_s == 0; i++) {
-		if (strcmp(mail_address_domain(recipients[i].text).text, bounced.text) == 0)
+		if (is_in_bounced_domain(bounces, recipients[i].text))
 			bounces->retried_s = now_s;
 	}
 }
 
 void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s)
 {
-	bool is_same_typo = failure->is_bad_address && strcmp(failure->recipient, bounces->recipient) == 0;
-
 	get_today(bounces, now_s)->bounces++;
-	/* During a warning, ignore mistyped addresses: resending to the correct one would clear it. */
-	if (failure->is_bad_address && bounces_are_repeated(bounces, now_s))
-		return;
 	if (has_series_ended(bounces, now_s))
-		bounces->series = 1;
-	else if (!is_same_typo)
+		bounces->series = 0;
+	if (!failure->is_routine) {
 		bounces->series++;
+	} else if (bounces->series > 0) {
+		if (is_in_bounced_domain(bounces, failure->recipient))
+			bounces->retried_s = 0; /* that retry proved nothing */
+		return;
+	}
 	bounces->last_s = now_s;
 	bounces->retried_s = 0;
 	bounces->reason = failure->diagnostic;

@@ -5,7 +5,7 @@
  * Exits do not report successful deliveries, so bounces are the only evidence of how receivers treat our
  * mail. A series of bounces raises a warning. Mail to other domains doesn't end the series, because one large
  * provider may reject everything while the others accept. The series ends when a message to the domain of the
- * last bounce does not bounce.
+ * last bounce does not bounce. Routine bounces (dsn.h) are counted, but neither extend nor end a series.
  *
  * No I/O, clock or allocation. Times are seconds since 1970.
  */
@@ -25,7 +25,7 @@ enum {
 void bounces_record_message(
         struct bounces *bounces, const struct mailbox *recipients, unsigned count, int64_t now_s);
 
-/* Counts one bounce, however many recipients it lists. `failure` is the first of them. */
+/* Counts one bounce, however many recipients it lists. `failure` is the most serious of them. */
 void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s);
 
 /* Returns the totals for the last OUTBOUND_DAYS days. */

@@ -2,6 +2,7 @@
 #include "proto/smtp/dsn.h"
 
 #include "proto/smtp/smtp_command.h"
+#include "proto/util/alloc.h"
 
 /* Removes and returns the next line together with its continuation lines. */
 static struct bytes take_field(struct bytes *text)
@@ -29,11 +30,24 @@ static void copy_typed_value(struct bytes value, char out[REASON_SIZE])
 	sanitize_text(bytes_of(unfolded, length), out);
 }
 
-/* See RFC 3463. 5.1.10 is a null MX (RFC 7505), and Postfix reports an unknown domain as 5.4.4. */
-static bool is_bad_address(struct bytes status)
+/* Returns true if `status` (RFC 3463) blames the recipient or the message, rather than the sender. */
+static bool is_routine(struct bytes status, bool is_remote_reply)
 {
-	return command_is(status, "5.1.1") || command_is(status, "5.1.2") || command_is(status, "5.1.10") ||
-	       command_is(status, "5.4.4");
+	static const char *const statuses[] = {
+	        "5.1.1", "5.1.3", "5.1.6",           /* no such mailbox */
+	        "5.4.1", "5.5.0",                    /* the same, at Microsoft 365 and Outlook.com */
+	        "5.2.1", "5.2.2", "4.2.2",           /* the mailbox is disabled or full */
+	        "5.1.2", "5.1.10", "5.4.4", "5.4.6", /* the domain has no mail server */
+	        "4.4.1", "4.4.3", "4.4.4",           /* its servers never answered */
+	        "5.2.3", "5.3.4",                    /* the message is too large */
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(statuses); i++) {
+		if (command_is(status, statuses[i]))
+			return true;
+	}
+	/* Postfix reports a null MX as 5.1.0, but receivers use that status to reject senders. */
+	return command_is(status, "5.1.0") && !is_remote_reply;
 }
 
 struct bytes dsn_find_report(struct bytes message)
@@ -58,20 +72,23 @@ struct bytes dsn_find_report(struct bytes message)
 bool dsn_next_failure(struct bytes *report, struct dsn_failure *failure)
 {
 	while (report->length > 0) {
-		bool has_failed = false;
-		struct bytes field;
+		bool has_failed = false, is_remote_reply = false;
+		struct bytes field, status = text_bytes("");
 
-		*failure = (struct dsn_failure){.is_bad_address = false};
+		*failure = (struct dsn_failure){.is_routine = false};
 		while ((field = take_field(report)).length > 0) {
 			if (command_skip(&field, "Final-Recipient:"))
 				copy_typed_value(field, failure->recipient);
 			else if (command_skip(&field, "Diagnostic-Code:"))
 				copy_typed_value(field, failure->diagnostic.text);
 			else if (command_skip(&field, "Status: "))
-				failure->is_bad_address = is_bad_address(field);
+				status = field;
+			else if (command_skip(&field, "Remote-MTA:"))
+				is_remote_reply = true;
 			else if (command_is(field, "Action: failed"))
 				has_failed = true;
 		}
+		failure->is_routine = is_routine(status, is_remote_reply);
 		if (has_failed && reason_is_set(&failure->diagnostic))
 			return true;
 	}

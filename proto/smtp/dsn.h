@@ -13,7 +13,7 @@ enum { DSN_SCANNED_MAX = 128 * 1024 }; /* bytes; covers the report for 100 recip
 struct dsn_failure {
 	char recipient[REASON_SIZE];
 	struct reason diagnostic;
-	bool is_bad_address; /* the mailbox or its domain does not exist */
+	bool is_routine; /* any sender would have failed, as with a mistyped address or a full mailbox */
 };
 
 /* Returns the delivery-status part of `message`, whose lines end in LF. It is empty if there is none. */

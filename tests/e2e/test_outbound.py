@@ -173,9 +173,13 @@ def test_reports_mail_stuck_on_exit(community, luz):
     wait_for_message(community, "stuck")
 
 
-def test_a_mistyped_address_is_reported_without_a_warning(community, luz):
+def test_dead_addresses_are_reported_without_a_warning(community, luz):
+    community.set_zone("parked.example", "@ MX 0 .\n")
+    for address in ("dmarc@parked.example", "dmarc@gone.example"):
+        luz.run("sendmail", "-f", MARTA, address, input=message("report"))
+    community.wait_for_details("luz", "4 messages, 2 bounced")
     luz.run("sendmail", "-f", MARTA, "nadie@outside.example", input=message("mistyped"))
-    screen = community.wait_for_details("luz", "3 messages, 1 bounced")
+    screen = community.wait_for_details("luz", "5 messages, 3 bounced")
     assert "550 5.1.1" in screen and "queued message" not in screen
     assert "outbound_bounces" not in findings(community)
     assert "Bounced: the exit vps" in luz.sh("meshctl trace nadie@outside.example")
@@ -186,7 +190,7 @@ def test_a_receiver_rejects_everything(community, luz):
     community.external.sh("postconf -e smtpd_data_restrictions=reject; systemctl reload postfix")
     for _ in range(3):
         send_by_postfix(community, luz, "rejected")
-    community.wait_for_details("luz", "6 messages, 4 bounced")
+    community.wait_for_details("luz", "8 messages, 6 bounced")
     # Anyone can provoke an auto-reply. It cannot bounce, so it must not pass for a successful retry.
     luz.run("sendmail", "-f", "<>", "provoked@outside.example", input=message("auto-reply"))
     community.wait_for_output("luz", "meshctl trace provoked@outside.example", "the exit vps")

@@ -36,9 +36,9 @@ static void reads_only_failures_from_the_status_part(void **state)
 	struct dsn_failure failure;
 
 	(void)state;
-	assert_true(dsn_next_failure(&report, &failure) && failure.is_bad_address);
+	assert_true(dsn_next_failure(&report, &failure) && failure.is_routine);
 	assert_string_equal(failure.diagnostic.text, "550 No; really ?");
-	assert_true(dsn_next_failure(&report, &failure) && !failure.is_bad_address);
+	assert_true(dsn_next_failure(&report, &failure) && !failure.is_routine);
 	assert_string_equal(failure.recipient, "c@big.test");
 	assert_false(dsn_next_failure(&report, &failure));
 }
@@ -68,12 +68,12 @@ static void warns_from_the_third_bounce_for_three_days(void **state)
 	assert_false(bounces_are_repeated(&bounces, NOW_S + 3 * DAY_S + 1));
 }
 
-static void single_mistyped_address_never_warns(void **state)
+static void mistyped_addresses_never_warn(void **state)
 {
 	struct bounces bounces = after_bounces(&typo, 5);
 
 	(void)state;
-	assert_false(bounces_are_repeated(&bounces, NOW_S));
+	assert_int_equal(bounces.series, 0);
 	assert_int_equal(bounces_recent(&bounces, NOW_S).bounces, 5);
 }
 
@@ -87,7 +87,7 @@ static void only_a_retry_to_the_same_domain_ends_a_series(void **state)
 	assert_true(bounces_are_repeated(&bounces, NOW_S));
 	bounces_record_message(&bounces, recipients, 2, NOW_S);
 	assert_false(bounces_are_repeated(&bounces, NOW_S));
-	bounces_record(&bounces, &typo, NOW_S + 601);
+	bounces_record(&bounces, &rejection, NOW_S + 601);
 	assert_int_equal(bounces.series, 1);
 }
 
@@ -113,7 +113,30 @@ static void totals_cover_seven_days(void **state)
 	assert_int_equal(bounces_recent(&bounces, NOW_S + 7 * DAY_S).bounces, 1);
 }
 
+static void a_mistyped_retry_does_not_clear_the_warning(void **state)
+{
+	struct bounces bounces = after_bounces(&rejection, 3);
+
+	(void)state;
+	bounces_record_message(&bounces, &(struct mailbox){"b@big.test"}, 1, NOW_S);
+	bounces_record(&bounces, &typo, NOW_S);
+	assert_true(bounces_are_repeated(&bounces, NOW_S));
+}
+
+static void tells_a_null_mx_from_a_rejected_sender(void **state)
+{
+	struct bytes report = text_bytes(
+	        "Action: failed\nStatus: 5.1.0\nDiagnostic-Code: X-Postfix; nullMX\n\n"
+	        "Action: failed\nStatus: 5.1.0\nRemote-MTA: dns; big.test\nDiagnostic-Code: smtp; 550\n");
+	struct dsn_failure failure;
+
+	(void)state;
+	assert_true(dsn_next_failure(&report, &failure) && failure.is_routine);
+	assert_true(dsn_next_failure(&report, &failure) && !failure.is_routine);
+}
+
 UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
-        T(warns_from_the_third_bounce_for_three_days), T(single_mistyped_address_never_warns),
+        T(warns_from_the_third_bounce_for_three_days), T(mistyped_addresses_never_warn),
         T(only_a_retry_to_the_same_domain_ends_a_series),
-        T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days))
+        T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days),
+        T(a_mistyped_retry_does_not_clear_the_warning), T(tells_a_null_mx_from_a_rejected_sender))
