@@ -17,6 +17,10 @@ static enum accept_status domain_status(const struct context *ctx, const struct 
 	const struct route *route = routes_find(routes, domain);
 	const struct route_owner *owner = routes_find_owner(routes, member->key);
 
+	/* After a restart, a stored route carries mail even if no MX lookup succeeds. */
+	if (status == ACCEPT_MX_UNKNOWN && routes_find_owned(routes, domain, member->key) != NULL &&
+	        route_state_is_leased(route->state))
+		status = ACCEPT_OK;
 	if (status != ACCEPT_OK)
 		return status;
 	if (route == NULL) {

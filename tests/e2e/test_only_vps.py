@@ -16,7 +16,7 @@ from tests.support.community import SECONDS, UNITS, Community
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.terminal import Terminal
-from tests.support.world import EXTERNAL_SENDER, mailbox_messages
+from tests.support.world import EXTERNAL_SENDER, NET, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
@@ -56,6 +56,17 @@ def documented(page, start):
 def skip_days(community, clock, days):
     clock.skip(days * DAY_MINUTES)
     clock.restart_meshd()
+
+
+def test_a_vps_that_starts_without_a_resolver_still_accepts_mail(community):
+    vps = community["vps"]
+    resolvers = vps.read("/etc/resolv.conf")
+    vps.sh(f": >/etc/resolv.conf; systemctl restart meshd@{NET}")
+    community.wait_for_output("vps", f"meshctl why {LUZ}", "this relay accepts")
+    send_through(community, "vps")
+    community.wait_until_mail_arrives("luz")
+    vps.write("/etc/resolv.conf", resolvers)
+    community.check("vps")
 
 
 @pytest.mark.remedy("outbound_delayed")
