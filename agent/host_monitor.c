@@ -68,8 +68,8 @@ static void poll_listener(struct host_monitor *monitor, struct agent *agent)
 
 /*
  * Detects a stale public_address in meshd.conf, by asking the kernel which source address it would use to
- * reach that address. While the address is ours, the answer is the address itself. Another public address
- * means that ours has changed. Behind NAT the answer is a private address, and we learn nothing.
+ * reach that address. Another public address means that ours has changed, unless ours is a secondary
+ * address of an interface. Behind NAT the answer is a private address, and we learn nothing.
  */
 static void poll_public_address(struct agent *agent)
 {
@@ -78,7 +78,8 @@ static void poll_public_address(struct agent *agent)
 
 	if (settings->public4.length > 0)
 		found = local_source_address(&settings->public4);
-	if (address_compare(&found, &settings->public4) == 0 || !settings_is_public(settings, &found))
+	if (address_compare(&found, &settings->public4) == 0 || !settings_is_public(settings, &found) ||
+	        local_is_own_host(&settings->public4))
 		found = (struct address){.length = 0};
 	if (found.length > 0 && address_compare(&found, &agent->host.new_public_address) != 0)
 		agent_log(agent, &(struct event){.code = EVENT_PUBLIC_ADDRESS_CHANGED, .address = &found});

@@ -58,6 +58,27 @@ def skip_days(community, clock, days):
     clock.restart_meshd()
 
 
+def wait_until_green(community):
+    def is_green():
+        for name in ("vps", "luz"):
+            status = community.check(name)
+            assert not status["cause"] and not status["warnings"], (status["cause"], status["warnings"])
+        return True
+
+    wait_until("neither machine has a finding", is_green, SECONDS, interval=2)
+
+
+def test_the_vps_may_use_the_second_address_in_its_subnet(community):
+    vps = community["vps"]
+    vps.sh(
+        "sysctl net.ipv4.conf.wan.promote_secondaries=1; ip address add 203.0.113.110/24 dev wan;"
+        f"ip address del {vps.public}/24 dev wan; ip address add {vps.public}/24 dev wan;"
+        f"systemctl restart meshd@{NET}"
+    )
+    assert "src 203.0.113.110" in vps.sh(f"ip route get {vps.public}")
+    wait_until_green(community)
+
+
 def test_a_vps_that_starts_without_a_resolver_still_accepts_mail(community):
     vps = community["vps"]
     resolvers = vps.read("/etc/resolv.conf")
