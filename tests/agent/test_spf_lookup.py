@@ -10,6 +10,8 @@ pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
 
 EXIT, EXIT6 = "203.0.113.77", "2001:db8::77"
 OTHERS = f"""vps A {EXIT}
+{EXIT}._spf A 127.0.0.2
+77.113.0.203.in-addr A 127.0.0.2
 far A 203.0.113.78
 yes TXT "v=spf1 ip4:{EXIT} -all"
 no TXT "v=spf1 -all"
@@ -39,6 +41,11 @@ def look_up(net, job):
         "mx " * 9 + f"a:vps.{DOMAIN}",
         'ip4:203.0." "113.77 ip4:192.0.2.1',
         "+all",
+        "exists:%{i}._spf.%{d} -all",
+        "exists:%{ir}.%{v}.%{d} -all",
+        "redirect=yes.%{d}",
+        f"a:far.{DOMAIN}/30 -all",
+        f"a:vps.{DOMAIN}//64 -all",
     ],
 )
 def test_suggests_no_change_if_record_lists_exit(look_up, terms):
@@ -51,6 +58,7 @@ def test_suggests_no_change_if_record_lists_exit(look_up, terms):
     "terms",
     [
         "mx -all",
+        "a:far.%{d}/31 a:far.%{d}//8 exists:%{l}.%{d} -all",
         f"a a:far.{DOMAIN} ptr exists:%{{i}}.{DOMAIN} ~all",
         "ip4:203.0.113.64/29 ip4:203.0.113.76 ip6:cb00:714d::/32 ?all",
         f"~ip4:{EXIT} +all",

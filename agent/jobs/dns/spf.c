@@ -3,9 +3,9 @@
  * JOB_SPF_LOOKUP: checks whether a local domain's SPF record (RFC 7208) authorizes our exits, and suggests a
  * record that does.
  *
- * This is not a full verifier: it looks for a pass that holds for every message at all times. "ptr", "exists"
- * and macros never match. Nor does "mx", because an exit keeps sending while withdrawn from our MX. At worst,
- * the operator adds a redundant "ip4:" term.
+ * This is not a full verifier: it looks for a pass that holds for every message at all times. "ptr" and
+ * macros that depend on the message never match. Nor does "mx", because an exit keeps sending while withdrawn
+ * from our MX. At worst, the operator adds a redundant "ip4:" term.
  */
 #include <stdlib.h>
 #include <strings.h>
@@ -144,8 +144,8 @@ static enum outcome match_ip(const struct evaluation *evaluation, const char *ar
 	return is_in_network(evaluation->address, &network, argument) ? PASS : NO_MATCH;
 }
 
-/* Ignores any prefix length, so only the host's exact addresses match. */
-static enum outcome match_host(const struct evaluation *evaluation, const char *host)
+/* Evaluates "a". The prefix length in `argument` is applied only to IPv4. */
+static enum outcome match_host(const struct evaluation *evaluation, const char *host, const char *argument)
 {
 	ldns_rr_type type =
 	        evaluation->address->length == ADDRESS_V4_BYTES ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA;
@@ -154,15 +154,49 @@ static enum outcome match_host(const struct evaluation *evaluation, const char *
 
 	if (response == NULL)
 		return NO_ANSWER;
+	if (type != LDNS_RR_TYPE_A || strchr(argument, '/') == strstr(argument, "//"))
+		argument = "";
 	for (size_t i = 0; i < ldns_pkt_ancount(response); i++) {
 		struct address address;
 
 		if (dns_record_address(ldns_rr_list_rr(ldns_pkt_answer(response), i), &address) &&
-		        address_compare(&address, evaluation->address) == 0)
+		        is_in_network(evaluation->address, &address, argument))
 			outcome = PASS;
 	}
 	ldns_pkt_free(response);
 	return outcome;
+}
+
+static enum outcome match_exists(const struct evaluation *evaluation, const char *name)
+{
+	/* Any A record matches, whatever the sender's address family. */
+	const struct address any = {.length = ADDRESS_V4_BYTES};
+
+	return match_host(&(struct evaluation){.client = evaluation->client, .address = &any}, name, "/0");
+}
+
+static void replace_macro(char term[TERM_SIZE], const char *macro, const char *value)
+{
+	char rest[TERM_SIZE], *at;
+
+	while ((at = strcasestr(term, macro)) != NULL && strlen(term) + strlen(value) < TERM_SIZE) {
+		snprintf(rest, sizeof rest, "%s", at + strlen(macro));
+		memcpy(mempcpy(at, value, strlen(value)), rest, strlen(rest) + 1);
+	}
+}
+
+/* Expands the common macros (RFC 7208 7.2) that are the same for every message from `address`. */
+static void expand_macros(char term[TERM_SIZE], const char *domain, const struct address *address)
+{
+	const uint8_t *bytes = address->bytes;
+	const struct address reversed = {ADDRESS_V4_BYTES, {bytes[3], bytes[2], bytes[1], bytes[0]}};
+
+	replace_macro(term, "%{d}", domain);
+	if (address->length != ADDRESS_V4_BYTES)
+		return;
+	replace_macro(term, "%{i}", address_text(address).text);
+	replace_macro(term, "%{ir}", address_text(&reversed).text);
+	replace_macro(term, "%{v}", "in-addr");
 }
 
 /* NOLINTBEGIN(misc-no-recursion): LOOKUPS_MAX bounds it */
@@ -198,6 +232,7 @@ static enum outcome match(struct evaluation *evaluation, const char *domain, con
 {
 	const char *ip4 = argument_of(term, "ip4"), *ip6 = argument_of(term, "ip6");
 	const char *host = argument_of(term, "a"), *include = argument_of(term, "include");
+	const char *exists = argument_of(term, "exists");
 	char name[DNS_NAME_SIZE];
 
 	if (needs_lookup(term) && ++evaluation->lookups > LOOKUPS_MAX)
@@ -207,7 +242,9 @@ static enum outcome match(struct evaluation *evaluation, const char *domain, con
 	if (ip4 != NULL || ip6 != NULL)
 		return match_ip(evaluation, ip4 != NULL ? ip4 : ip6);
 	if (host != NULL && read_name(host, domain, name))
-		return match_host(evaluation, name);
+		return match_host(evaluation, name, host);
+	if (exists != NULL && read_name(exists, domain, name))
+		return match_exists(evaluation, name);
 	if (include != NULL && read_name(include, domain, name)) {
 		enum outcome outcome = evaluate_name(evaluation, name);
 
@@ -223,6 +260,7 @@ static enum outcome evaluate(struct evaluation *evaluation, const char *domain, 
 	if (policy->count != 1)
 		return INVALID;
 	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		expand_macros(term, domain, evaluation->address);
 		const char *target = argument_of(term, "redirect");
 		enum outcome outcome = match(evaluation, domain, term);
 
