@@ -378,6 +378,11 @@ static const struct field alert_request_fields[] = {
 static const struct schema alert_request_schema = {
         SCHEMA(struct alert_request, alert_request_fields), .is_valid = has_subject};
 
+static const struct field alert_result_fields[] = {
+        FIELD(FIELD_FLAG, struct job_result, used_fallback, 0, .is_optional = true),
+};
+static const struct schema alert_result_schema = {SCHEMA(struct job_result, alert_result_fields)};
+
 /* --- JOB_OUTAGE_NOTICE --- */
 
 const char *const notice_kind_names[NOTICE_KINDS] = {
@@ -570,7 +575,7 @@ const struct job_type job_types[JOBS] = {
                 .task = {.subjects = SUBJECTS_LISTED}},
         [JOB_SOA_SERIAL] = {"soa-serial", WHOLE(zone_schema), WHOLE(soa_serial_schema),
                 .task = {.subjects = SUBJECTS_LISTED}},
-        [JOB_ALERT] = {"alert", REQUEST(alert, alert_request_schema), NOTHING,
+        [JOB_ALERT] = {"alert", REQUEST(alert, alert_request_schema), WHOLE(alert_result_schema),
                 .task = {.lane = LANE_NOTICES,
                         .triggers = ON_RELOAD | ON_CHECK,
                         .retry_ms = MINUTES(1),

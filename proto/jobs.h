@@ -469,6 +469,7 @@ struct job_result {
 	struct domain_audit domain_audit;
 	struct wire_zone signed_zone;
 	struct host_lookup_result host_lookup;
+	bool used_fallback;  /* alert_command failed, so the alert was mailed */
 	uint32_t soa_serial; /* 0 if the name server does not answer for the zone */
 };
 

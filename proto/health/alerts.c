@@ -388,6 +388,15 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 	return batch->subjects.count > 0 || is_test_due(alerts, ctx);
 }
 
+/* A real alert does not wait out the backoff of a failed test, since it may get through by mail. */
+static void request_delivery(const struct alerts *alerts, const struct context *ctx)
+{
+	if (alerts->kind_in_request == ALERT_TEST)
+		task_schedule(ctx, JOB_ALERT, NO_SUBJECT, ctx->now.mono_ms);
+	else
+		task_want(ctx, JOB_ALERT, NO_SUBJECT);
+}
+
 void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks, const struct warnings *warnings)
 {
@@ -408,7 +417,7 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 		if (!is_wanted || ends_silently)
 			alert->since_s = 0;
 		else if (!alert->is_in_request && is_due(alert, ctx, checks))
-			task_want(ctx, JOB_ALERT, NO_SUBJECT);
+			request_delivery(alerts, ctx);
 	}
 	drop_ended(alerts, ctx);
 }
@@ -447,7 +456,8 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 		alerts->list[i].is_in_request = false;
 	}
 	drop_ended(alerts, ctx);
-	set_verified(alerts, ctx, is_sent ? &alerts->in_request : &no_destination);
+	/* After a fallback to mail, test the command, so that its failure becomes a warning. */
+	set_verified(alerts, ctx, is_sent && !result->used_fallback ? &alerts->in_request : &no_destination);
 	if (!is_sent)
 		context_event(ctx, &(struct event){.code = EVENT_ALERT_FAILED, .reason = result->reason});
 }

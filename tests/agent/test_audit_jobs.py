@@ -236,4 +236,4 @@ def test_only_test_alert_fails_for_mistyped_domain(net, job):
     host(net, {ONE: MX})
     with mail_server("127.0.0.1", "250 Ok", []):
         assert job("alert", subjects=[], kind="test") == failure("no-mx", f"none.{DOMAIN}")
-        assert job("alert", subjects=[DOMAIN], kind="firing") == {}
+        assert job("alert", subjects=[DOMAIN], kind="firing") == {"used_fallback": False}

@@ -386,7 +386,7 @@ def test_without_a_resolver_an_alert_goes_to_the_mx_first(net, job, resolver, re
     host(net, {ONE: f"{MX}\nmail A {TWO}"})
     local, remote = [], []
     with mail_server("127.0.0.1", "250 Ok", local), mail_server(TWO, reply, remote):
-        assert job("alert", subjects=["resolver_down"], kind="firing") == {}
+        assert job("alert", subjects=["resolver_down"], kind="firing") == {"used_fallback": False}
     assert ("DATA" in local, "DATA" in remote) == (is_local, not is_local)
 
 

@@ -231,7 +231,7 @@ def test_relay_that_fails_dane_is_not_confirmed(job, pin, changes, is_pinned, re
 def test_alert_is_a_well_formed_message(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert", subjects=["ana.test", *"bcdefgh"], kind="firing") == {}
+        assert job("alert", subjects=["ana.test", *"bcdefgh"], kind="firing") == {"used_fallback": False}
     assert b"\n" not in received[0].replace(b"\r\n", b"")
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["Date"].datetime and message["Message-ID"] and message["To"] == "ana@elsewhere.test"
@@ -247,7 +247,7 @@ def test_retries_with_address_literal_if_helo_is_rejected(job):
     stored, received = f"{sandbox.SCRATCH}/var/lib/meshd/test/helo-name", []
     sandbox.write(stored, "mail.ana.test\n")
     with serving(scripted({"EHLO mail.ana.test": "550 5.7.1 You are not me"}, received), "127.0.0.1", 2):
-        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+        assert job("alert", subjects=["ana.test"], kind="firing") == {"used_fallback": False}
     with serving(scripted({"EHLO [": "550 5.7.1 No literal", "RCPT": "450 4.2.0 Later"}), "127.0.0.1"):
         assert job("alert", subjects=["ana.test"], kind="firing") == "127.0.0.1: 450 4.2.0 Later\n"
     sandbox.write(stored, "")
@@ -285,7 +285,7 @@ def test_sends_alerts_and_notices_via_exit_without_mail_server(job, exit_eva):
     with serving(
         scripted({"MAIL": "550 No", "MAIL FROM:<postmaster@ana.test>": "250 Ok"}, received), port=2587
     ):
-        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+        assert job("alert", subjects=["ana.test"], kind="firing") == {"used_fallback": False}
     message = email.message_from_bytes(received[0])
     assert message["From"] == "meshd <postmaster@ana.test>" and message["Message-ID"].endswith("@ana.test>")
     with serving(scripted({"MAIL": "550 No", "MAIL FROM:<>": "250 Ok"}, received), port=2587):
@@ -425,12 +425,13 @@ def test_runs_alert_command_and_falls_back_to_mail(job, configure):
     script, received = f"{sandbox.SCRATCH}/notify", []
     sandbox.write(script, f'#!/bin/sh\necho "$* $MESHD_ALERT $MESHD_SUBJECT" >{script}.out\nexit $1\n', 0o755)
     configure(f"alert_command {script} 0 now")
-    assert job("alert", subjects=["ana.test"], kind="resolved") == {}
+    assert job("alert", subjects=["ana.test"], kind="resolved") == {"used_fallback": False}
     assert sandbox.read(f"{script}.out").startswith("0 now resolved [RESOLVED ana.test] ")
     configure(f"alert_command {script} 1")
     with serving(scripted({}, received), "127.0.0.1"):
-        assert job("alert", subjects=["ana.test"], kind="firing") == {}
+        assert job("alert", subjects=["ana.test"], kind="firing") == {"used_fallback": True}
     assert received and sandbox.read(f"{script}.out").startswith("1 firing [ALERT ana.test] ")
+    assert job("alert", subjects=[], kind="test").startswith("alert_command: ")
 
 
 def test_roster_is_written_only_if_it_differs(job):

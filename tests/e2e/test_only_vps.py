@@ -90,6 +90,16 @@ def test_a_vps_that_starts_without_a_resolver_still_accepts_mail(community):
     community.check("vps")
 
 
+def test_a_failing_alert_command_shows_in_status(community):
+    community.run("vps", "meshctl config set alert_command /bin/false")
+    community.run("vps", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    (finding,) = community.check("vps")["warnings"]
+    assert finding["code"] == "alert_not_sent" and "alert_command" in finding["reason"]
+    assert not with_subject(community.mail.inbox(), r"\[TEST")
+    community.run("vps", "meshctl config set alert_command /bin/true")
+    wait_until_green(community)
+
+
 @pytest.mark.remedy("outbound_delayed")
 def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
     luz, subject = community["luz"], r"\[ALERT outbound_delayed]"

@@ -369,14 +369,16 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	        .deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS - (wants_copy ? POSTMASTER_MS : 0)};
 	char *text = get_alert_text(worker->paths, alert);
 	char *subject = format_subject(alert, headline_of(text));
-	bool is_sent = settings->alert_command[0] != '\0' &&
-	               run_command(worker, alert, subject, text, &delivery.reason);
+	bool has_command = settings->alert_command[0] != '\0', is_test = alert->kind == ALERT_TEST;
+	bool is_sent = has_command && run_command(worker, alert, subject, text, &delivery.reason);
+	/* A test does not fall back to mail, which would hide a broken command. */
+	bool wants_mail = !is_sent && at_sign != NULL && !(has_command && is_test);
 
-	if (!is_sent && at_sign != NULL && alert->kind == ALERT_TEST &&
-	        is_unknown_domain(worker->config, at_sign + 1)) {
+	if (wants_mail && is_test && is_unknown_domain(worker->config, at_sign + 1)) {
 		job_result_fail(
 		        result, JOB_ERROR_FAILED, reason_about(at_sign + 1, failure_reason(FAILURE_NO_MX)));
-	} else if (!is_sent && at_sign != NULL) {
+	} else if (wants_mail) {
+		result->used_fallback = has_command;
 		compose(&delivery, worker, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
 		deliver_alert(&delivery, worker, result);

@@ -18,6 +18,7 @@ static struct warnings warnings;
 static struct effect stored;   /* the latest EFFECT_PERSIST */
 static unsigned subject_count; /* subjects in the latest job */
 static unsigned local_copies;  /* copies sent to the postmaster */
+static bool is_command_broken;
 static bool has_postmaster;
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
@@ -51,7 +52,7 @@ static int setup(void **state)
 	warnings = (struct warnings){.list = &warning};
 	stored = (struct effect){.length = 0};
 	local_copies = 0;
-	has_postmaster = false;
+	has_postmaster = is_command_broken = false;
 	strcpy(alerts.verified.to, settings.alert_to);
 	return 0;
 }
@@ -73,7 +74,8 @@ static enum sent take_effects(enum job_error error)
 
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect_is_job(&effect, JOB_ALERT)) {
-			struct job_result result = {.id = effect.id, .error = error};
+			struct job_result result = {
+			        .id = effect.id, .error = error, .used_fallback = is_command_broken};
 
 			if (error != JOB_OK && has_postmaster && effect.request->alert.wants_local_copy) {
 				result.reason = failure_reason(FAILURE_POSTMASTER_ONLY);
@@ -367,6 +369,18 @@ static void a_revealed_symptom_gets_time_to_clear(void **state)
 	assert_int_equal(run_after(1, JOB_OK), ALERT);
 }
 
+static void a_broken_command_is_tested_without_delaying_alerts(void **state)
+{
+	(void)state;
+	is_command_broken = true;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	for (unsigned i = 0; i < 8; i++)
+		assert_int_equal(run_after(12 * DELAY_MS, JOB_ERROR_FAILED), TEST_ALERT);
+	break_domain(1);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
@@ -378,4 +392,5 @@ UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage
         TEST(alerts_on_warning_that_needs_action), TEST(subjects_that_fail_together_share_one_alert),
         TEST(retries_failed_alert_with_backoff), TEST(restart_does_not_delay_or_repeat_alert),
         TEST(restart_does_not_resolve_alert), TEST(verifies_new_destination_once_across_restarts),
-        TEST(sends_test_alerts_after_failure_until_one_succeeds), TEST(a_revealed_symptom_gets_time_to_clear))
+        TEST(sends_test_alerts_after_failure_until_one_succeeds), TEST(a_revealed_symptom_gets_time_to_clear),
+        TEST(a_broken_command_is_tested_without_delaying_alerts))
