@@ -236,6 +236,7 @@ static const char *const pool_statuses[] = {
         [POOL_LOOKUP_FAILED] = "failed",
         [POOL_NOT_DELEGATED] = "not-delegated",
         [POOL_DELEGATED] = "delegated",
+        [POOL_UNREGISTERED] = "unregistered",
 };
 
 static bool is_valid_pool(const void *record)

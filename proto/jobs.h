@@ -297,6 +297,7 @@ enum pool_status {
 	POOL_LOOKUP_FAILED, /* the parent zone could not be queried; inconclusive */
 	POOL_NOT_DELEGATED, /* the parent zone has no NS record for the pool */
 	POOL_DELEGATED,
+	POOL_UNREGISTERED, /* not delegated, because the registry has no entry for the parent */
 };
 
 struct pool_answer {

@@ -137,6 +137,21 @@ static void add_own_ns_set(struct audit *audit)
 	}
 }
 
+/* A name that is merely missing from its owner's zone doesn't count: it only needs an MX record. */
+static bool is_unregistered(struct audit *audit)
+{
+	struct dns_client client = audit->client;
+	ldns_pkt *response;
+	bool is_missing;
+
+	if (!dns_zone_is_registry(&audit->zone))
+		return false;
+	response = query_any(&client, &audit->zone, audit->domain, LDNS_RR_TYPE_MX);
+	is_missing = response != NULL && ldns_pkt_get_rcode(response) == LDNS_RCODE_NXDOMAIN;
+	ldns_pkt_free(response);
+	return is_missing;
+}
+
 /* --- One name server --- */
 
 /* Returns the `keys` that match a DS record. The list borrows them; free it with ldns_rr_list_free(). */
@@ -325,6 +340,7 @@ void job_domain_audit(
 	if (!dns_client_start(&audit.client, worker->config, ZONE_TIMEOUT_MS, result))
 		return;
 	if (dns_find_zone(&audit.client, audit.domain, &audit.zone)) {
+		found->is_unregistered = is_unregistered(&audit);
 		find_ds(&audit);
 		add_own_ns_set(&audit);
 		found->server_count = audit.zone.server_count;

@@ -422,6 +422,22 @@ const struct message_template diagnosis_templates[] = {
 
         /* Diagnoses for STAGE_DNS */
         {
+                .code = "domain_unregistered",
+                .headline = N_("{domain} has expired or is not registered"),
+                .text = N_("The registry answers that {host} does not exist, so mail for it is bouncing."),
+                .remedy = N_("Check the spelling of {host}. If it is correct, its owner must renew it or ask "
+                             "the registrar why it was suspended.\n"
+                             "Then check again:\n"
+                             "  meshctl check"),
+        },
+        {
+                .code = "domain_unregistered",
+                .detail = "pool",
+                .headline = N_("your pool's domain has expired or is not registered"),
+                .text = N_("The registry answers that {host} does not exist. Mail is bouncing for every "
+                           "domain whose only MX host is in the pool."),
+        },
+        {
                 .code = "domain_ns_faulty",
                 .headline = N_("the name servers for {domain} are not responding"),
                 .text = N_("This machine cannot get the MX records for {domain}, either from the domain's "

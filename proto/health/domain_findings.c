@@ -196,11 +196,16 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
 	const struct audited_server *silent = first_server(audit, false);
 	struct finding finding;
 
-	if (silent == NULL || first_server(audit, true) == NULL)
+	if (silent == NULL || audit->is_unregistered || first_server(audit, true) == NULL)
 		return plain_finding(FINDING_NONE);
 	finding = host_finding(FINDING_DOMAIN_NS_FAULTY, "one_down", silent->name, &silent->reason);
 	finding_set_name(finding.domain, domain);
 	return finding;
+}
+
+struct finding domain_unregistered_pool(const char *pool)
+{
+	return host_finding(FINDING_DOMAIN_UNREGISTERED, "pool", strchr(pool, '.') + 1, NULL);
 }
 
 struct finding domain_diagnose_servers(
@@ -212,6 +217,8 @@ struct finding domain_diagnose_servers(
 
 	if (entry == NULL || entry->audited_ms == 0)
 		return finding_pending("dns", entry != NULL ? &entry->reason : NULL);
+	if (entry->audit.is_unregistered)
+		return host_finding(FINDING_DOMAIN_UNREGISTERED, NULL, domain, NULL);
 	if (first_server(&entry->audit, true) == NULL)
 		return diagnose_no_response(&entry->audit);
 	if (domain_has_split_horizon(ctx, inputs, domain))

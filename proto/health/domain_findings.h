@@ -56,3 +56,6 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 
 /* Returns true if the latest audit of `domain` got no answer from its name servers or from our resolver. */
 bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain);
+
+/* Returns the finding that the parent domain of `pool` is not registered. */
+struct finding domain_unregistered_pool(const char *pool);

@@ -230,6 +230,8 @@ static struct finding diagnose_pool_outage(const struct path *path)
 		if (publisher == NULL)
 			publisher = members_find(path->inputs->members, server->key);
 	}
+	if (strcmp(delegation->unregistered.text, first_used_pool(path)) == 0)
+		return domain_unregistered_pool(delegation->unregistered.text);
 	if (!may_be_delegated)
 		finding = plain_finding(FINDING_POOL_NOT_DELEGATED);
 	else

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/pool_warnings.h"
 
+#include "proto/health/domain_findings.h"
 #include "proto/health/path_check.h"
 #include "proto/membership/trust_graph.h"
 
@@ -179,7 +180,10 @@ void pool_warnings_add(struct warning_scan *scan)
 	const struct member *sole_link;
 
 	if (scan->settings->publish) {
-		check_own_name_server(scan);
+		if (delegation->is_undelegated && delegation->unregistered.text[0] != '\0')
+			warning_put(scan, domain_unregistered_pool(delegation->unregistered.text));
+		else
+			check_own_name_server(scan);
 		check_own_probes(scan);
 	} else {
 		check_former_name_server(scan);

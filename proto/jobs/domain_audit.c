@@ -57,6 +57,7 @@ static const struct field domain_audit_fields[] = {
         LIST_FIELD(struct domain_audit, servers, server_count, UINT_MAX, &audited_server_schema),
         LIST_FIELD(struct domain_audit, hosts, host_count, UINT_MAX, &audited_host_schema),
         FIELD(FIELD_FLAG, struct domain_audit, is_own_implicit_mx, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct domain_audit, is_unregistered, 0, .is_optional = true),
 };
 const struct schema domain_audit_schema = {SCHEMA(struct domain_audit, domain_audit_fields)};
 

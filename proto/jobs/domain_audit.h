@@ -79,6 +79,7 @@ struct domain_audit {
 	enum delegation_security security;
 	struct reason reason;    /* why there are no servers, or else why `security` is unknown */
 	bool resolver_answers;   /* direct queries failed, but our resolver returned an MX record */
+	bool is_unregistered;    /* the registry answers that the domain does not exist */
 	bool is_own_implicit_mx; /* the domain has no MX, and its address records point to our server */
 
 	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */

@@ -166,7 +166,9 @@ static void add_answer(
 static void add_pool(
         struct delegation *updated, const struct delegation *previous, const struct pool_answer *pool)
 {
-	updated->is_undelegated |= pool->status == POOL_NOT_DELEGATED;
+	updated->is_undelegated |= pool->status == POOL_NOT_DELEGATED || pool->status == POOL_UNREGISTERED;
+	if (pool->status == POOL_UNREGISTERED)
+		updated->unregistered = domain_name_of(text_bytes(pool->pool));
 	for (unsigned i = 0; i < pool->server_count; i++)
 		add_answer(updated, pool, &pool->servers[i]);
 	if (pool->status != POOL_LOOKUP_FAILED)

@@ -36,11 +36,12 @@ struct name_server {
 
 /* Zero-initialize before use. All times are monotonic. */
 struct delegation {
-	uint64_t card_seq;    /* seq of our latest card, or 0 */
-	int64_t card_ms;      /* when that card was issued */
-	int64_t seen_ms;      /* when a parent zone last answered; 0 if not since startup */
-	struct reason reason; /* why the parent zone lookup failed, or empty */
-	bool is_undelegated;  /* the parent zones have no NS records for the pools */
+	uint64_t card_seq;               /* seq of our latest card, or 0 */
+	int64_t card_ms;                 /* when that card was issued */
+	int64_t seen_ms;                 /* when a parent zone last answered; 0 if not since startup */
+	struct reason reason;            /* why the parent zone lookup failed, or empty */
+	struct domain_name unregistered; /* a pool whose parent domain is not registered, or "" */
+	bool is_undelegated;             /* the parent zones have no NS records for the pools */
 	struct name_server *list;
 	unsigned count;
 	uint8_t (*publishers)[KEY_SIZE]; /* sorted, without duplicates */

@@ -82,6 +82,12 @@ def test_audit_distinguishes_dead_servers_from_local_routing_failure(net, audit)
     assert [audit()[field] for field in ("servers", "reason")] == [[], "example: SERVFAIL"]
 
 
+def test_audit_tells_an_expired_domain_from_a_new_subdomain(net, audit):
+    host(net, {ONE: MX})
+    assert audit("lists.expired.example")["is_unregistered"]
+    assert not audit(f"lists.{DOMAIN}").get("is_unregistered")
+
+
 def test_audit_validates_chain_from_ds_to_mx(net, audit):
     key, other, records = Key(), Key(), f"@ MX 10 {MEMBER_NAME}."
     host(net, {ONE: f"{records}\n@ DNSKEY {other.dnskey}"}, parent=f"luz DS {key.ds(DOMAIN)}", key=key)

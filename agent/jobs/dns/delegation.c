@@ -83,6 +83,9 @@ static enum pool_status find_delegation(struct dns_client *client, const char *n
 	}
 	if (status == POOL_DELEGATED)
 		read_parent_by_transfer(client, parent.name, pool);
+	if (status == POOL_NOT_DELEGATED && dns_zone_is_registry(&parent) &&
+	        strcmp(parent.name, strchr(name, '.') + 1) != 0)
+		return POOL_UNREGISTERED;
 	return status;
 }
 

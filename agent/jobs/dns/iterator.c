@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 #include "proto/util/sorted.h"
@@ -331,6 +332,20 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone)
 {
 	return find_zone(client, name, 0, zone);
+}
+
+bool dns_zone_is_registry(const struct dns_zone *zone)
+{
+	static const char *const labels[] = {"ac.", "co.", "com.", "edu.", "me.", "net.", "or.", "org."};
+	const char *dot = strchr(zone->name, '.');
+
+	if (dot == NULL)
+		return true;
+	for (size_t i = 0; i < ARRAY_COUNT(labels); i++) {
+		if (strncmp(zone->name, labels[i], strlen(labels[i])) == 0)
+			return strlen(dot) == strlen(".uk");
+	}
+	return false;
 }
 
 /* --- Records as the Internet sees them --- */

@@ -50,6 +50,9 @@ enum dns_cut {
  */
 bool dns_find_zone(struct dns_client *client, const char *name, struct dns_zone *zone);
 
+/* Returns true for a top-level domain, or for a common public suffix such as co.uk or com.ar. */
+bool dns_zone_is_registry(const struct dns_zone *zone);
+
 /* Resolves `name` iteratively; the result may be empty. `name` must pass dns_name_is_host(). */
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 

@@ -10,7 +10,7 @@ from tests.e2e.scenario import LUZ, SHOP
 from tests.support.community import SECONDS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, REGISTRAR, RESOLVER
+from tests.support.world import NET, POOL_PARENT, REGISTRAR, RESOLVER
 
 pytestmark = pytest.mark.sandbox(seconds=210)
 
@@ -76,6 +76,18 @@ def test_the_name_servers_are_down(community, operator):
     restore = community.break_delegation(LUZ)
     operator.add_manual_step("domain_ns_faulty", lambda _: restore())
     operator.repair("luz")
+
+
+@pytest.mark.remedy("domain_unregistered", "domain_unregistered/pool")
+def test_the_domain_or_the_parent_of_the_pool_expires(community):
+    for name, code in (LUZ, "domain_unregistered"), (POOL_PARENT, "domain_unregistered/pool"):
+        records = community.zones.pop(name)
+        community.set_zone("example", community.zones["example"])
+        community.registrar.sh("systemctl restart nsd")
+        assert check(community, "luz", CRITICAL, code)["host"] == name
+        community.set_zone(name, records)
+        community.check("luz")
+        community.wait_until_mail_arrives("luz")
 
 
 @pytest.fixture
