@@ -760,6 +760,13 @@ const struct message_template warning_templates[] = {
         },
         {
                 .code = "queued_mail_lost",
+                .detail = "empty",
+                .headline = N_("queued mail may have been lost at {member}"),
+                .text = N_("{member} reports that its relay queue was deleted {since}. At the last count, it "
+                           "held nothing for you, but mail may have been queued after that."),
+        },
+        {
+                .code = "queued_mail_lost",
                 .headline = N_("queued mail was lost at {member}"),
                 .text = N_(
                         "{member} reports that its relay queue was deleted {since}. At the last count, it "
@@ -767,6 +774,12 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("The relay's log shows who wrote to you, but is kept for only two days. On "
                              "{member}, run:\n"
                              "  {remote}meshctl service log relay"),
+        },
+        {
+                .code = "queue_deleted",
+                .detail = "empty",
+                .text = N_("Your relay's queue was deleted {since}. It was empty at the last count, but any "
+                           "mail queued after that is lost."),
         },
         {
                 .code = "queue_deleted",

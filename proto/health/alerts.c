@@ -161,6 +161,8 @@ static bool should_alert(const struct finding *warning)
 {
 	if (warning->code == FINDING_DOMAIN_UNCLAIMED)
 		return warning->has_member; /* alert only if a relay has mail queued for it */
+	if (warning->code == FINDING_QUEUED_MAIL_LOST)
+		return warning->count > 0;
 	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
 		return true;
 	return finding_type(warning->code)->severity >= SEVERITY_ACTION &&

@@ -275,6 +275,7 @@ static void add_loss(struct warning_scan *scan, enum finding_code code, const ui
 	struct finding *finding = warning_add(scan, code, member, NULL);
 
 	finding->count = count;
+	finding->detail = count == 0 ? "empty" : NULL;
 	finding->since_ms = now.mono_ms - max_ms(now.wall_ms - lost_s * 1000, 0);
 }
 

@@ -313,6 +313,9 @@ static void lost_mail_alerts_without_recovery_notice(void **state)
 {
 	(void)state;
 	warn(FINDING_QUEUED_MAIL_LOST);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING); /* the queue held none of our mail */
+	warning.count = 1;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	warnings.count = 0;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);

@@ -212,7 +212,7 @@ static void reports_deleted_empty_queue_for_one_day(void **state)
 	cluster.nodes[EVA].lost_s = cluster.now.wall_ms / 1000 - (86400 - 200);
 	cluster_run(120);
 	assert_non_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
-	assert_int_equal(expect_warning(LUZ, FINDING_QUEUED_MAIL_LOST, EVA)->count, 0);
+	assert_string_equal(expect_warning(LUZ, FINDING_QUEUED_MAIL_LOST, EVA)->detail, "empty");
 	cluster_run(200);
 	assert_null(cluster_warning(EVA, FINDING_QUEUE_DELETED));
 }
