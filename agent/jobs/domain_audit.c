@@ -20,6 +20,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
+#include "store/local_addresses.h"
 
 enum {
 	/* These timeouts plus 35 s for mx_host_probe() must stay within WORKER_TIMEOUT_MS. */
@@ -198,6 +199,13 @@ static uint32_t mx_ttl_s(const ldns_pkt *response)
 	return record != NULL ? ldns_rr_ttl(record) : 0;
 }
 
+/* Returns true if `server` has only IPv6 addresses, to which we have no route. IPv4 addresses come first. */
+static bool needs_ipv6(const struct dns_server *server)
+{
+	return server->address_count > 0 && server->addresses[0].length == ADDRESS_V6_BYTES &&
+	       local_source_address(&server->addresses[0]).length == 0;
+}
+
 static void audit_server(void *context, unsigned index)
 {
 	struct audit *audit = context;
@@ -219,7 +227,7 @@ static void audit_server(void *context, unsigned index)
 	if (mx != NULL && client.wants_dnssec)
 		keys = query_server(&client, server, audit->zone.name, LDNS_RR_TYPE_DNSKEY);
 	if (mx == NULL || (client.wants_dnssec && keys == NULL)) {
-		found->reason = client.error;
+		found->reason = needs_ipv6(server) ? failure_reason(FAILURE_NO_IPV4_ADDRESS) : client.error;
 	} else if (!dns_read_mx(ldns_pkt_answer(mx), audit->domain, &rrset)) {
 		found->reason = failure_reason(FAILURE_BAD_RESPONSE);
 	} else {

@@ -198,6 +198,12 @@ struct finding domain_find_silent_server(const struct health_inputs *inputs, con
 
 	if (silent == NULL || audit->is_unregistered || first_server(audit, true) == NULL)
 		return plain_finding(FINDING_NONE);
+	/* Prefer a server that is down to one that we cannot test for lack of IPv6. */
+	for (unsigned i = 0; i < audit->server_count && silent->reason.failure == FAILURE_NO_IPV4_ADDRESS;
+	        i++) {
+		if (!audit->servers[i].has_answered)
+			silent = &audit->servers[i];
+	}
 	finding = host_finding(FINDING_DOMAIN_NS_FAULTY, "one_down", silent->name, &silent->reason);
 	finding_set_name(finding.domain, domain);
 	return finding;

@@ -162,7 +162,7 @@ static void check_name_server(struct warning_scan *scan, const struct name_serve
 		}
 	} else if (is_own_name_server(scan, server)) {
 		add_name_server(scan, FINDING_OWN_NS_FAULTY, server)->detail = "down";
-	} else {
+	} else if (server->reason.failure != FAILURE_NO_IPV4_ADDRESS) { /* untested, for lack of IPv6 */
 		bool is_abandoned = publisher != NULL && scan_member_has_left(scan, publisher);
 		struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);
 

@@ -212,7 +212,11 @@ static void check_domain_dns(struct warning_scan *scan)
 		const struct mx_status *mx = mx_monitor_get(scan->inputs->mx_monitor, domain);
 		struct finding silent = domain_find_silent_server(scan->inputs, domain);
 
-		if (silent.code != FINDING_NONE)
+		/* An IPv6-only server is untested from here, and matters only if the others lack a quorum. */
+		bool is_harmless = silent.reason.failure == FAILURE_NO_IPV4_ADDRESS &&
+		                   (mx == NULL || mx->last_lookup != MX_LOOKUP_NO_QUORUM);
+
+		if (silent.code != FINDING_NONE && !is_harmless)
 			warning_put(scan, silent);
 		if (mx != NULL && mx->is_served_only_here)
 			finding_set_name(

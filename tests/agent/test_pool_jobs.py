@@ -57,7 +57,7 @@ def test_queries_each_pool_server_for_serial_and_member_name(net, delegation):
         (CLOSED, False, failure("connection-refused"), 0, 0, False, []),
         (LOCAL6, True, "", 1, 0, False, [CLOSED]),
         (REGISTRY, False, failure("not-authoritative"), 0, 0, False, []),
-        (None, False, failure("no-ipv4-address"), 0, 0, False, []),
+        (None, False, failure("no-address"), 0, 0, False, []),
     ]
     net.tamper[TWO] = failing("A")
     assert not delegation(own_name=MEMBER_NAME)["servers"][1]["lacks_own_name"]

@@ -16,7 +16,7 @@ from tests.support.community import SECONDS, UNITS, Community
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.terminal import Terminal
-from tests.support.world import EXTERNAL_SENDER, NET, mailbox_messages
+from tests.support.world import EXTERNAL_SENDER, NET, REGISTRAR, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
@@ -77,6 +77,28 @@ def test_the_vps_may_use_the_second_address_in_its_subnet(community):
     )
     assert "src 203.0.113.110" in vps.sh(f"ip route get {vps.public}")
     wait_until_green(community)
+
+
+def test_unusual_but_valid_dns_stays_green(community):
+    """Other checkers have raised false alarms about each of these."""
+    address, host = community["vps"].public, community.status("luz")["mx_label"]
+    records = [
+        f"@ MX 0 {host.upper()}\n{host} A {address}",  # mailinabox#329
+        f'@ TXT "v=spf1 redirect=_spf.{LUZ}"',  # anonaddy#582
+        f'_spf TXT "v=spf1 exists:%{{i}}.%{{d}} -all"\n{address}._spf A 127.0.0.2',  # MailCleaner#379
+        '@ TXT "site-verification=x\\010"',  # mailauth#7
+        f"@ NS ns4\nns4 A {REGISTRAR}\n@ NS ns6\nns6 AAAA 2001:db8:6::53",  # Internet.nl#128
+        f"22.0/27 PTR one\n22.0/27 PTR two\none A {address}\ntwo A {address}",  # hmailserver#157 and #176
+    ]
+    community.set_zone(LUZ, "\n".join(records) + "\n")
+    community.registrar.sh(
+        f"sed -i '/^22.113/s|PTR .*|CNAME 22.0/27.{LUZ}.|' /etc/nsd/arpa.zone; systemctl restart nsd unbound"
+    )
+    community["luz"].run("sendmail", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: unusual\n\n")
+    wait_until("it passes SPF", lambda: with_subject(community.mail.inbox(), "unusual"), SECONDS)
+    wait_until_green(community)
+    assert community.status("vps")["exit"]["ptr"].endswith(LUZ)
+    assert community.status("luz")["outbound"]["spf"][0]["state"] == "verified"
 
 
 def test_a_vps_that_starts_without_a_resolver_still_accepts_mail(community):

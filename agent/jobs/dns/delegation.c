@@ -212,7 +212,8 @@ static void add_pool_server(struct dns_client *client, const struct delegation_q
 		query_pool_server(client, query, server);
 	}
 	if (answer->server_count == count_before)
-		add_server(answer, listed->name)->reason = failure_reason(FAILURE_NO_IPV4_ADDRESS);
+		add_server(answer, listed->name)->reason = failure_reason(
+		        listed->address_count > 0 ? FAILURE_NO_IPV4_ADDRESS : FAILURE_NO_ADDRESS);
 }
 
 static void check_pool(
