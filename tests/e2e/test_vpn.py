@@ -287,3 +287,14 @@ class TestWireGuard(Scenario):
             wait_until("luz's own rule admits port 22", lambda: can_connect(ana, other, 22))
             assert not can_connect(ana, other, 2526)
         luz.sh(f"systemctl start {INGRESS}")
+
+    def test_the_last_handshake_of_a_silent_friend_is_forgotten(self, community):
+        """Otherwise, a friend whose clock went back would stay locked out."""
+        ana, luz = community["ana"], community["luz"]
+        key = luz.sh(f"wg show {NET} public-key").strip()
+        luz.sh(f"systemctl stop {self.unit}")
+        ana.write("/usr/local/bin/date", '#!/bin/sh\nexec /bin/date -d 3min "$@"\n', 0o755)
+        community.wait_for_output("ana", f"wg show {NET} latest-handshakes | tr '\\t' :", f"{key}:0")
+        ana.sh("rm /usr/local/bin/date")
+        luz.sh(f"systemctl start {self.unit}")
+        wait_until_linked(community, "ana", "luz")

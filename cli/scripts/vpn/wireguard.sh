@@ -157,6 +157,16 @@ count_silence() {
 	echo "$2 $silence" >"$run/silence/$1"
 }
 
+# reset_peer NAME KEY: WireGuard ignores handshakes dated before the last one, which locks out a peer whose
+# clock went back. Re-adding the peer clears that date, and its byte count.
+reset_peer() {
+	[ -e "$peers/$1" ] || return 0
+	endpoint=$(wg show "$vpn_interface" endpoints | awk -v key="$2" '$1 == key && /:/ { print $2 }')
+	wg set "$vpn_interface" peer "$2" remove
+	wg addconf "$vpn_interface" "$peers/$1"
+	dial "$2" "$endpoint"
+}
+
 # redial NAME KEY: tries this peer's next host from $unconnected, if any.
 redial() {
 	hosts=$(printf '%s\n' "$unconnected" |
@@ -176,6 +186,7 @@ follow() {
 			record_peer_address "$peer" "$seen"
 		else
 			record_peer_address "$peer" '' # the endpoint is now only a guess
+			[ -n "$seen" ] || [ "$received" = 0 ] || reset_peer "$peer" "$peer_key"
 			redial "$peer" "$peer_key" </dev/null
 		fi
 	done
