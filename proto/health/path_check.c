@@ -616,6 +616,26 @@ static struct finding diagnose_stage(const struct path *path, enum stage stage)
 	return lost_relays_explain(&path->lost, path->inputs, finding);
 }
 
+/* Evidence that mail got through is out of date once a stage that it relied on has broken. */
+static void discard_outdated_evidence(struct evidence stages[STAGES])
+{
+	static const struct {
+		enum stage stage, relies_on;
+	} links[] = {
+	        {STAGE_REACHABILITY, STAGE_RELAYS},
+	        {STAGE_HOME, STAGE_RELAYS},
+	        {STAGE_HOME, STAGE_MTA},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(links); i++) {
+		struct evidence *evidence = &stages[links[i].stage];
+
+		if (evidence->state == EVIDENCE_VERIFIED &&
+		        stages[links[i].relies_on].state == EVIDENCE_BROKEN)
+			evidence->state = EVIDENCE_UNTESTED;
+	}
+}
+
 /* Sets `stages` and returns the diagnosis of the domain. */
 static struct finding diagnose(const struct path *path, struct evidence stages[STAGES])
 {
@@ -637,6 +657,7 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 		if (mx_blocker_rank(&finding) > mx_blocker_rank(&obstacle))
 			obstacle = finding;
 	}
+	discard_outdated_evidence(stages);
 	diagnosis = broken.code != FINDING_NONE ? broken : untested;
 	/*
 	 * Do not tell the operator to change the MX while another stage is broken or still being tested: mail

@@ -175,6 +175,8 @@ def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
 
     community["vps"].sh("iptables -I INPUT -p tcp -j REJECT --reject-with tcp-reset")
     community.wait_for_finding("luz", "relay_not_connected")
+    stages = community.status("luz")["domains"][0]["stages"]
+    assert not {"reachability", "home"} & {each["stage"] for each in stages if each["state"] == "verified"}
     clock.skip(11)
     wait_until("the postmaster has the alert", alerts, SECONDS, interval=1)
     wait_until(
