@@ -444,6 +444,7 @@ struct outbound_view core_view_outbound(const struct core *core)
 	        .is_set_up = outbound_is_set_up(&core->ctx, &inputs),
 	        .is_listening = outbound_is_listening(&inputs),
 	        .state = outbound_state(&core->ctx, &inputs),
+	        .queued = inputs.home_queue->outbound_count > 0 ? inputs.home_queue->outbound[0].count : 0,
 	};
 
 	for (unsigned i = 0; i < core->ctx.settings->exit_count; i++)

@@ -113,6 +113,7 @@ struct mx_view {
 struct outbound_view {
 	bool is_set_up, is_listening;
 	enum evidence_state state;
+	uint64_t queued; /* recipients deferred in the mail server's queue; 0 if we cannot list it */
 	struct exit_health exits[EXITS_MAX]; /* one per configured exit */
 };
 

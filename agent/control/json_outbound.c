@@ -144,6 +144,7 @@ void json_add_outbound(json_t *status, const struct core *core)
 		append(records, spf_object(core, node.settings->domains[i].text));
 	set_text(object, "state", evidence_state_name(view.state));
 	set_flag(object, "is_listening", view.is_listening);
+	set_count(object, "queued", view.queued);
 	if (node.ingress != NULL)
 		add_server(object, &node, &node.ingress->status.smarthost);
 	set(object, "exits", exits);

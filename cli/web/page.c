@@ -75,17 +75,25 @@ static void write_footer(FILE *out)
 
 /* --- Findings --- */
 
-/* Writes one finding (unless NULL) and increments `*count`. The first finding also opens the section. */
-static void write_finding(FILE *out, const json_t *status, const json_t *finding, unsigned *count)
+/* Writes a finding (unless NULL) and adds its title to the set `shown`. The first one opens the section. */
+static void write_finding(
+        FILE *out, const json_t *status, const json_t *finding, bool is_diagnosis, json_t *shown)
 {
 	bool is_problem = field_flag(finding, "needs_action");
 	struct finding_text text;
 
 	if (!json_is_object(finding))
 		return;
-	if ((*count)++ == 0)
-		html(out, "<section id='findings'><h2>%s</h2>\n", _("Needs attention"));
+	if (json_object_size(shown) == 0)
+		html(out, "<section id='findings'><h2>%s</h2>\n",
+		        status_exit_status(status) == EXIT_OK ? _("Notes") : _("Needs attention"));
 	text = finding_text_new(status, finding);
+	/* One outage gives every domain the same diagnosis. */
+	if (is_diagnosis && json_object_get(shown, text.headline) != NULL) {
+		finding_text_free(&text);
+		return;
+	}
+	json_object_set_new(shown, text.headline, json_true());
 	html(out, "<div class='finding %s'><h3>%s %s</h3><p>%s %s</p>", is_problem ? TONE_BAD : TONE_UNSURE,
 	        is_problem ? _("Problem:") : _("Note:"), text.headline, text.text, text.quote);
 	if (text.quote[0] != '\0')
@@ -102,14 +110,16 @@ static void write_findings(FILE *out, const json_t *status)
 {
 	const json_t *domains = json_object_get(status, "domains");
 	const json_t *warnings = json_object_get(status, "warnings");
-	unsigned count = 0;
+	json_t *shown = json_object();
 
 	for (size_t i = 0; i < json_array_size(domains); i++)
-		write_finding(out, status, field_object(json_array_get(domains, i), "diagnosis"), &count);
+		write_finding(
+		        out, status, field_object(json_array_get(domains, i), "diagnosis"), true, shown);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
-		write_finding(out, status, json_array_get(warnings, i), &count);
-	if (count > 0)
+		write_finding(out, status, json_array_get(warnings, i), false, shown);
+	if (json_object_size(shown) > 0)
 		html(out, "</section>\n");
+	json_decref(shown);
 }
 
 /* --- Queues and quarantine --- */
@@ -139,21 +149,67 @@ static void write_queue_entry(FILE *out, const json_t *entry)
 	html(out, "</li>\n");
 }
 
-static void write_queues(FILE *out, const json_t *queue)
+static void add_outbound_queue(json_t *list, const char *server, long long count)
 {
-	size_t count = json_array_size(queue);
+	if (count > 0)
+		json_array_append_new(list, json_pack("{ss sI}", "server", server, "count", count));
+}
+
+/* Returns a new array of the servers at which outbound mail is waiting, with the number of recipients. */
+static json_t *outbound_queues_new(const json_t *status)
+{
+	const json_t *outbound = field_object(status, "outbound"), *exit;
+	json_t *list = json_array();
+	size_t i;
+
+	add_outbound_queue(list, _("your mail server"), field_integer(outbound, "queued"));
+	add_outbound_queue(list, field_text(status, "name"), field_integer(status, "queued_outbound"));
+	json_array_foreach(json_object_get(outbound, "exits"), i, exit) {
+		const json_t *stuck = field_object(field_object(exit, "report"), "stuck");
+
+		add_outbound_queue(list, field_text(exit, "name"), field_integer(stuck, "count"));
+	}
+	return list;
+}
+
+static void write_outbound_entry(FILE *out, const json_t *entry)
+{
+	long long count = field_integer(entry, "count");
+
+	html(out, "<li><b>");
+	html_text(out, _("%s, queued at %s"), _("Outbound mail"), field_text(entry, "server"));
+	html(out, "</b><br>");
+	html_text(out, ngettext("%lld recipient", "%lld recipients", (unsigned long)count), count);
+	html(out, "</li>\n");
+}
+
+static double total_count(const json_t *entries)
+{
 	double total = 0;
 
-	for (size_t i = 0; i < count; i++)
-		total += (double)field_integer(json_array_get(queue, i), "count");
-	open_counter_section(out, "queues", _("Queued messages"), total);
+	for (size_t i = 0; i < json_array_size(entries); i++)
+		total += (double)field_integer(json_array_get(entries, i), "count");
+	return total;
+}
+
+static void write_queues(FILE *out, const json_t *status, const json_t *queue)
+{
+	json_t *outbound = outbound_queues_new(status);
+	size_t count = json_array_size(queue);
+
+	open_counter_section(out, "queues", _("Queued messages"), total_count(queue) + total_count(outbound));
 	html(out, "<ul>\n");
 	for (size_t i = 0; i < count && i < QUEUES_SHOWN; i++)
 		write_queue_entry(out, json_array_get(queue, i));
+	for (size_t i = 0; i < json_array_size(outbound); i++)
+		write_outbound_entry(out, json_array_get(outbound, i));
 	html(out, "</ul>");
-	if (count == 0)
+	if (find_by_field(json_object_get(status, "relay_paths"), "standing", "no_session") != NULL)
 		html(out, "<small>%s</small>",
-		        _("The local queue is empty, and no relay reports queued mail for you."));
+		        _("Mail may also be queued at a relay that is not connected."));
+	else if (count + json_array_size(outbound) == 0)
+		html(out, "<small>%s</small>", _("No relay reports queued mail."));
+	json_decref(outbound);
 	if (count > QUEUES_SHOWN)
 		html(out, "<small>%s</small>", _("For the full list, run: meshctl queue"));
 	html(out, "</section>\n");
@@ -193,7 +249,7 @@ void page_write(FILE *out, const json_t *answers)
 	page_write_mesh(out, json_object_get(answers, "members"));
 	page_write_friends(out, answers);
 	html(out, "<div class='columns'>\n");
-	write_queues(out, json_object_get(answers, "queue"));
+	write_queues(out, status, json_object_get(answers, "queue"));
 	if (is_home)
 		write_quarantine(out, status);
 	html(out, "</div>\n");

@@ -270,10 +270,11 @@ static void write_relay_week(FILE *out, const struct week *week, const struct re
 	long long lifetime_s = field_integer(relay->entry, "queue_lifetime_s");
 
 	html(out, "<tr><td><b>%s</b></td>", member_label(relay->entry).text);
-	html(out, "<td>%s</td>",
+	html(out, "<td data-label='%s'>%s</td>", _("Last test"),
 	        json_is_integer(canary_age) ? ago_label(json_integer_value(canary_age)).text : _("none yet"));
-	html(out, "<td class='number'>%s</td>", lifetime_s > 0 ? age_text(lifetime_s).text : "");
-	html(out, "<td class='number'>%.0f</td>\n", relay->total);
+	html(out, "<td class='number' data-label='%s'>%s</td>", _("Queue lifetime"),
+	        lifetime_s > 0 ? age_text(lifetime_s).text : "");
+	html(out, "<td class='number' data-label='%s'>%.0f</td>\n", _("Messages"), relay->total);
 	html(out, "<td class='week'><svg viewBox='0 0 %d %d' preserveAspectRatio='none'>\n",
 	        WEEK_DAYS * DAY_HOURS, STRIP_TOP + STRIP_HEIGHT);
 	for (int day = 0; day < WEEK_DAYS; day++)

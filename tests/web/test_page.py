@@ -61,8 +61,32 @@ def test_weekly_chart_shows_when_a_relay_stopped(site, browser):
 def test_shows_findings_queues_and_quarantine(site, browser):
     browser.open(site.url)
     assert ":\n  meshctl " in browser.each("#findings pre")[0]
-    assert browser.each(".figure") == ["5", "2"]
+    assert browser.each(".figure") == ["7", "2"]
     assert "paz.example, queued here" in browser.each("#queues li")[0]
+
+
+def test_queues_include_outbound_mail(site, browser):
+    site.answers["queue"] = []
+    site.status["queued_outbound"] = 4
+    site.status["outbound"] = {"queued": 1, "exits": [{"name": "ana", "report": {"stuck": {"count": 2}}}]}
+    browser.open(site.url)
+    assert browser.each("#queues .figure") == ["7"]
+    assert browser.each("#queues li")[2] == "Outbound mail, queued at ana\n2 recipients"
+
+
+def test_an_outage_is_shown_once_for_all_domains(site, browser):
+    site.status["warnings"] = []
+    for domain in site.status["domains"]:
+        domain["diagnosis"] = {"code": "vpn_down", "domain": domain["domain"], "needs_action": True}
+    browser.open(site.url)
+    assert browser.each("#findings h3") == ["Problem: your VPN is down"]
+
+
+def test_weekly_table_has_one_labeled_value_per_line_on_a_phone(site, browser):
+    browser.open(site.url, 360)
+    cells = "#week tr:last-child td"
+    assert len(set(browser.each(cells, "e.getBoundingClientRect().top"))) == 5
+    assert browser.each(cells, "getComputedStyle(e, '::before').content")[3] == '"Messages"'
 
 
 def test_shows_queued_mail_and_delivered_backlog(site, browser):
