@@ -367,6 +367,8 @@ const struct message_template diagnosis_templates[] = {
                              "  {remote}meshctl doctor\n"
                              "{if known_vpn}If that finds nothing wrong, restart your VPN:\n"
                              "{if known_vpn}  meshctl service restart vpn\n"
+                             "{if wireguard}If this machine's clock was set back, run this on {member}:\n"
+                             "{if wireguard}  {remote}meshctl service restart vpn\n"
                              "{if external_vpn}If that finds nothing wrong, restart your VPN.\n"
                              "If {member} has a new address or has never connected, run this and paste their "
                              "current key line:\n"

@@ -32,6 +32,7 @@
  *
  *   known_vpn      `meshctl service` can start the VPN; external_vpn is the opposite
  *   shared_vpn     a friend may be able to cut our links: any VPN but the managed WireGuard
+ *   wireguard      the managed VPN is WireGuard
  *   known_mta      the mail server is Postfix or Exim
  *   smarthost      outbound mail is set up
  *   removable      the finding has "is_removable"; keep is the opposite
