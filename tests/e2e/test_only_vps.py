@@ -126,7 +126,7 @@ def test_a_failing_alert_command_shows_in_status(community):
 def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
     luz, subject = community["luz"], r"\[ALERT outbound_delayed]"
     rule = "smtpd_data_restrictions = check_client_access static:{421 4.7.28 Rate limited}"
-    community.external.sh(f"postconf -e '{rule}'; postfix reload")
+    community.external.sh(f"postconf -e '{rule}'; systemctl reload postfix")
     community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")  # sends a test alert
     community.wait_for_output("vps", "meshctl check", "(1 message stuck)")
     clock.skip(4 * 60)
@@ -140,7 +140,7 @@ def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
         1,
     )
     wait_until("it is deferred too", lambda: community.queue("vps").count('"deferred"') == 2, SECONDS, 1)
-    community.external.sh("postconf -X smtpd_data_restrictions; postfix reload")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     look, flush = fix_commands(warning["remedy"])
     assert "4.7.28" in luz.sh(look) and " 2 outbound" in community["vps"].sh(flush)
     wait_until("the alert arrives", lambda: with_subject(community.mail.inbox(), subject), SECONDS, 1)

@@ -109,12 +109,14 @@ def community(build):
 def test_setup_and_doctor_say_if_the_server_trusts_the_vpn(community):
     ana, note = community["ana"], "trusts VPN addresses"
     assert note not in ana.sh("meshctl setup home --dry-run")
-    ana.sh("cp /etc/postfix/main.cf /root; postconf -e 'mynetworks=127.0.0.1 10.66.0.0/24'; postfix reload")
+    ana.sh(
+        "cp /etc/postfix/main.cf /root; postconf -e 'mynetworks=127.0.0.1 10.66.0.0/24'; systemctl reload postfix"
+    )
     ana.sh("meshctl domain add ana.example")
     for command in "setup home --dry-run", "doctor", "setup relay --dry-run":
         community.wait_for_output("ana", f"meshctl {command}", note)
     assert "VPN addresses" not in ana.sh("meshctl status", check=False)
-    ana.sh(f": >/etc/meshd/{NET}/domains; cp /root/main.cf /etc/postfix; postfix reload")
+    ana.sh(f": >/etc/meshd/{NET}/domains; cp /root/main.cf /etc/postfix; systemctl reload postfix")
 
 
 def test_setup_never_removes_another_mta(community):
