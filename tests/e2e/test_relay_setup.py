@@ -109,9 +109,8 @@ def community(build):
 def test_setup_and_doctor_say_if_the_server_trusts_the_vpn(community):
     ana, note = community["ana"], "trusts VPN addresses"
     assert note not in ana.sh("meshctl setup home --dry-run")
-    ana.sh(
-        "cp /etc/postfix/main.cf /root; postconf -e 'mynetworks=127.0.0.1 10.66.0.0/24'; systemctl reload postfix"
-    )
+    ana.sh("cp /etc/postfix/main.cf /root")
+    ana.sh("postconf -e 'mynetworks=127.0.0.1 10.66.0.0/24'; systemctl reload postfix")
     ana.sh("meshctl domain add ana.example")
     for command in "setup home --dry-run", "doctor", "setup relay --dry-run":
         community.wait_for_output("ana", f"meshctl {command}", note)
