@@ -8,14 +8,25 @@
 #include "cli/control_client.h"
 #include "cli/render/member_text.h"
 
-/* Prints the member that the argument names. */
+/*
+ * Returns a new reference to the member that the argument names, or prints an error and returns NULL. A
+ * friend or this server, which is first in `members`, takes precedence over others that use the same name.
+ */
+static json_t *find_member(const struct cli *cli, const json_t *members)
+{
+	json_t *member, *self = json_array_get(members, 0);
+
+	if (client_find_member(cli, cli->argv[0], &member) == EXIT_OK)
+		return member;
+	if (field_equals(self, "name", cli->argv[0]))
+		return json_incref(self);
+	return client_require_member(cli, cli->argv[0]);
+}
+
 static enum exit_status show_member(const struct cli *cli, json_t *members)
 {
-	json_t *member;
+	json_t *member = find_member(cli, members);
 
-	/* The first lookup prefers a friend to members that use its name. The second reports the error. */
-	if (client_find_member(cli, cli->argv[0], &member) != EXIT_OK)
-		member = client_require_member(cli, cli->argv[0]);
 	if (member == NULL)
 		return EXIT_FAILED;
 	return query_print(cli, render_member,
@@ -79,13 +90,15 @@ static int compare_claims(const json_t *a, const json_t *b)
 	return order != 0 ? order : member_compare(field_object(a, "member"), field_object(b, "member"));
 }
 
-/* Returns a new array with an entry for each domain and claimant, sorted by domain. */
+/* Returns a new array with an entry for each current member's claim, sorted by domain. */
 static json_t *claims_new(const json_t *members)
 {
 	json_t *claims = json_array(), *references = references_new(members), *previous = NULL;
 
-	for (size_t i = 0; i < json_array_size(members); i++)
-		add_claims(claims, json_array_get(members, i), references);
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (!field_flag(json_array_get(members, i), "in_grace_period"))
+			add_claims(claims, json_array_get(members, i), references);
+	}
 	json_decref(references);
 	list_sort(claims, compare_claims);
 	for (size_t i = 0; i < json_array_size(claims); i++) {

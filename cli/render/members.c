@@ -33,16 +33,22 @@ static const char *word_at(const json_t *list, size_t index)
 	return text != NULL ? command_word(text) : "-";
 }
 
+/* Returns a relay's queue level, or NULL if it is unknown or may be out of date. */
+static const json_t *current_queue(const json_t *member)
+{
+	return member_contact(member) != CONTACT_NOT_CONNECTED ? field_object(member, "queue") : NULL;
+}
+
 /* --- The member table --- */
 
 static void print_queue_cell(FILE *out, const json_t *member)
 {
-	const json_t *queue = field_object(member, "queue");
+	const json_t *queue = current_queue(member);
 	long long messages = field_integer(queue, "messages_min");
 
 	if (!field_flag(member, "offers_relay"))
 		fputs("-", out);
-	else if (queue == NULL || member_contact(member) == CONTACT_NOT_CONNECTED)
+	else if (queue == NULL)
 		fputs("?", out);
 	else if (field_flag(queue, "is_full"))
 		fprintf(out, STYLE_WARNING "%s" STYLE_END, _("full"));
@@ -234,8 +240,10 @@ static void print_claims(FILE *out, const json_t *member, const json_t *members)
 		fprintf(out, "\"%.*s\"\n", (int)strcspn(software, "\""), software);
 	}
 	print_field(out, _("Roles:"), roles_label(member, "").text);
-	if (field_object(member, "queue") != NULL)
-		print_queue_level(out, field_object(member, "queue"));
+	if (current_queue(member) != NULL)
+		print_queue_level(out, current_queue(member));
+	else if (field_flag(member, "offers_relay"))
+		print_field(out, _("Queue:"), _("unknown"));
 	print_list(out, _("Domains:"), json_object_get(member, "domains"));
 	print_related_members(out, member, members);
 }
@@ -260,7 +268,7 @@ static const char *advice_text(const json_t *member)
 	if (field_flag(member, "requests_friendship"))
 		return _("This member has sent you a friend request. For details, run:\n"
 		         "  meshctl status");
-	if (contact == CONTACT_NO_NEWS)
+	if (contact == CONTACT_NO_NEWS && !field_flag(member, "in_grace_period"))
 		return _("News travels through other members, so this server may still be running.");
 	return NULL;
 }

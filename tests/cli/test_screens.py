@@ -141,6 +141,17 @@ def test_member_cannot_hide_a_friend_by_taking_its_name(render):
     assert render("members ana", members).startswith("ana is your friend.")
 
 
+def test_member_cannot_hide_this_server_by_taking_its_name(render):
+    members = [{"name": "luz", "sponsor": "rosa"}, {"name": "luz", "is_self": True}]
+    assert render("members luz", members).startswith("luz is this server.")
+
+
+def test_former_member_causes_no_conflict(render):
+    ana = {"name": "ana", "key": "new", "domains": ["ana.example"]}
+    screen = render("domain list --all", [ana, {**ana, "key": "old", "in_grace_period": True}])
+    assert screen.count("ana.example") == 1 and "conflict" not in screen
+
+
 def test_session_output_exit_statuses_and_edits(server):
     def files():
         return "".join(map(server.read, ("meshd.conf", "friends", "domains", "blocked")))
