@@ -51,6 +51,8 @@ static void print_failure(const struct simulation_options *options, int status)
 	printf("%s%s", options->plain ? " --plain" : "", options->no_pool ? " --no-pool" : "");
 	if (options->dead_relay)
 		printf(" --dead-relay");
+	if (options->siege)
+		printf(" --siege");
 	printf("%s%s --trace\n\n", options->mild ? " --mild" : "", options->byzantine ? " --byzantine" : "");
 	fflush(stdout);
 }

@@ -15,7 +15,6 @@ enum {
 	WITHDRAW_MS = 4 * MINUTE, /* to withdraw it via the publisher's probes (SPEC 11.3) */
 	FLAP_CHECK_MS = 4 * SECOND,
 	CANARY_WITHDRAW_MS = 10 * MINUTE, /* to withdraw a relay that loses mail (SPEC 11.5) */
-	SELECTION_GRACE_MS = DAY,         /* an offline relay stays selected (SPEC 9.8) */
 	UNUSABLE_CHECKS_MAX = 1,          /* consecutive checks at which a useless address may be published */
 };
 
@@ -225,7 +224,8 @@ static void check_relays_published(
 
 /*
  * Returns true if the publisher has cards, possibly stale, showing that `relay` serves the member. That
- * requires an honest gossip path, either now or at some point since the last configuration change.
+ * requires an honest gossip path, either now or at some point since the last configuration change or state
+ * loss (SPEC 16.5). No amount of silence makes a known relay unknown.
  */
 static bool knows_relay(struct world *world, const struct mx_host_view *view, const struct node *relay)
 {
@@ -236,7 +236,7 @@ static bool knows_relay(struct world *world, const struct mx_host_view *view, co
 		*known_ms = world->now_ms;
 		return true;
 	}
-	return *known_ms > max_ms(world->edited_ms + RECOVERY_MS, world->now_ms - SELECTION_GRACE_MS);
+	return *known_ms > world->edited_ms + RECOVERY_MS;
 }
 
 /*
@@ -251,7 +251,7 @@ static void check_no_minority_takeover(struct world *world, const struct mx_host
 
 	for (struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
 		if (!is_honest_relay_of(relay, member) || !is_healthy(world, relay) ||
-		        !is_address_current(relay) || mta_defers(world, relay, view->domain->name))
+		        !is_address_current(relay))
 			continue;
 		working++;
 		known += knows_relay(world, view, relay);

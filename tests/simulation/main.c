@@ -37,6 +37,7 @@ static const char usage[] =
         "  --byzantine      add Byzantine members to every seed, not every third\n"
         "  --only A,B       run only these incidents, more often; implies --partial\n"
         "  --dead-relay     one relay dies permanently; use with --mild --only make-backup\n"
+        "  --siege          hostile relays cut a home's links; use with --mild --only FAULTS\n"
         "  --mild           use short faults, so that fewer checks are excused\n"
         "  --no-pool        use static MX hosts in every seed, not every fourth\n"
         "  --short-queue    relays keep mail for 20 minutes, so that some expires\n"
@@ -91,6 +92,9 @@ static void set_simulation_option(struct simulation_options *options, int option
 	case 'd':
 		options->days = parse_days(value);
 		break;
+	case 'G':
+		options->siege = options->byzantine = true;
+		break;
 	case 'R':
 		options->dead_relay = true;
 		break;
@@ -134,6 +138,7 @@ static void parse_options(int argc, char **argv, struct request *request)
 	        {"nodes", required_argument, NULL, 'n'},
 	        {"days", required_argument, NULL, 'd'},
 	        {"dead-relay", no_argument, NULL, 'R'},
+	        {"siege", no_argument, NULL, 'G'},
 	        {"mild", no_argument, NULL, 'm'},
 	        {"byzantine", no_argument, NULL, 'b'},
 	        {"no-pool", no_argument, NULL, 'N'},

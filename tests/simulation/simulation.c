@@ -19,6 +19,7 @@
 #include "tests/simulation/friend_removals.h"
 #include "tests/simulation/incident_names.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/siege.h"
 #include "tests/simulation/status_checker.h"
 
 enum {
@@ -216,6 +217,8 @@ bool simulation_run(const struct simulation_options *options, struct tally *tall
 	operators_init(world, has_byzantine ? nodes - BYZANTINE_MEMBERS : nodes, has_pool(options));
 	if (has_byzantine)
 		byzantine_init(world);
+	if (options->siege)
+		siege_init(world);
 	if (!world->is_mild)
 		canaries_block_port25(world);
 	mail_init(world);

@@ -19,6 +19,7 @@ struct simulation_options {
 	 */
 	bool mild;
 	bool dead_relay; /* adds the scenario of dead_relay.h */
+	bool siege;      /* adds the scenario of siege.h; needs `byzantine` */
 	/* A world with a pool and fixed addresses, and without the incidents of commands.h. */
 	bool plain;
 	bool short_queue;  /* relays keep mail for minutes instead of weeks */
