@@ -412,7 +412,7 @@ static enum exit_status restore_member(const struct cli *cli, struct backup_file
 	print_contents(backup);
 	if (!confirm_restore(cli, backup))
 		return EXIT_FAILED;
-	return install_vpn(&target, &backup->paths, &backup->config) ? install_member(cli, backup)
+	return install_vpn(&target, &backup->paths, &backup->config) ? install_member(&target, backup)
 	                                                             : EXIT_FAILED;
 }
 

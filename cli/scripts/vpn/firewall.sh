@@ -13,7 +13,8 @@ firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 # "relay yes" does not prove that it is, because a backup restores the setting without the relay.
 firewall_rules() {
 	relay_rule='# Ports 25 and 2587 are open only on a relay.'
-	! relay_is_set_up || relay_rule="ip6 daddr $vpn_address tcp dport { 25, 2587 } accept comment \"relay\""
+	! relay_is_set_up ||
+		relay_rule="ip6 daddr $vpn_address tcp dport { 25, 2587 } accept comment \"relay\""
 	cat <<END
 # Written by meshctl. Open more ports to your friends in firewall-local.nft.
 table inet $firewall_table
