@@ -292,6 +292,11 @@ static bool finish_exit_probe(
 	return result->exit_probe.is_accepted;
 }
 
+static bool prepare_exit_host(struct core *core, struct bytes subject, struct job_request *request)
+{
+	return exit_monitor_prepare_host(&core->exits, subject.data, request);
+}
+
 static bool prepare_spf(struct core *core, struct bytes subject, struct job_request *request)
 {
 	return exit_monitor_prepare_spf(&core->exits, &core->ctx, subject_text(subject), request);
@@ -423,6 +428,7 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_EXIT_PORT] = {prepare_exit_port, finish_exit_port},
         [JOB_HOME_PROBE] = {prepare_home_probe, finish_home_probe},
         [JOB_EXIT_PROBE] = {prepare_exit_probe, finish_exit_probe},
+        [JOB_EXIT_HOST] = {prepare_exit_host, NULL},
         [JOB_SPF_LOOKUP] = {prepare_spf, finish_spf},
         [JOB_QUARANTINE_NOTICE] = {prepare_quarantine_notice, finish_quarantine_notice},
         [JOB_OUTAGE_NOTICE] = {prepare_outage_notice, finish_outage_notice},

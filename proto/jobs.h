@@ -47,6 +47,8 @@
 	X(EXIT_PROBE, exit_probe)                                                                            \
 	/* `spf`: does a local domain's SPF record list our exits? */                                        \
 	X(SPF_LOOKUP, spf_lookup)                                                                            \
+	/* `spf`: likewise for an exit's name in a local domain, and does it point there? */                 \
+	X(EXIT_HOST, exit_host)                                                                              \
 	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
 	X(MTA_PROBE, mta_probe)                                                                              \
 	/* `exit_port`: connect to another machine's port 25 (SPEC 8.15) */                                  \

@@ -194,3 +194,12 @@ bool settings_is_pool_host(const struct settings *settings, const char *host)
 	}
 	return false;
 }
+
+const char *settings_parent_domain(const struct settings *settings, const char *host)
+{
+	for (const char *dot = strchr(host, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
+		if (settings_claims(settings, dot + 1))
+			return dot + 1;
+	}
+	return NULL;
+}

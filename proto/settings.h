@@ -235,6 +235,9 @@ static inline bool settings_is_relay_port(uint16_t port)
 /* Returns true if we claim the domain. */
 bool settings_claims(const struct settings *settings, const char *domain);
 
+/* Returns the closest local domain above `host`, as a pointer into `host`, or NULL. */
+const char *settings_parent_domain(const struct settings *settings, const char *host);
+
 /* Returns true if the mail server is on this machine: `home` is unset, localhost or a loopback address. */
 bool settings_home_is_local(const struct settings *settings);
 

@@ -97,6 +97,8 @@ struct spf_health outbound_spf(
 		const struct exit_target *target = &inputs->exits->targets[i];
 		const struct spf_sender *sender = exit_monitor_spf_sender(ctx, domain, &target->address);
 
+		if (!target->is_chosen)
+			continue;
 		senders += target->address.length > 0;
 		if (sender == NULL || sender->is_former)
 			continue;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/jobs/outbound.h"
 
+#include <stdio.h>
+
 static const struct field probe_request_fields[] = {
         RECORD_FIELD(struct exit_probe_request, next_hop, &next_hop_schema),
         DOMAIN_FIELD(struct exit_probe_request, domain),
@@ -18,6 +20,8 @@ static const struct field sender_fields[] = {
         FIELD(FIELD_FLAG, struct spf_sender, is_dynamic, 0, .is_optional = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_former, 0, .is_optional = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_listed, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_offered, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_in_pool, 0, .is_appended = true),
 };
 static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
 
@@ -28,6 +32,13 @@ static const struct field spf_request_fields[] = {
 };
 const struct schema spf_request_schema = {SCHEMA(struct spf_request, spf_request_fields)};
 
+static const char *const exit_hosts[EXIT_HOSTS] = {
+        [EXIT_HOST_FREE] = "free",
+        [EXIT_HOST_RIGHT] = "right",
+        [EXIT_HOST_STALE] = "stale",
+        [EXIT_HOST_TAKEN] = "taken",
+};
+
 static const struct field spf_result_fields[] = {
         ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &sender_schema),
         FLAG_FIELD(struct spf_result, has_record),
@@ -35,5 +46,20 @@ static const struct field spf_result_fields[] = {
         FIELD(FIELD_FLAG, struct spf_result, uses_mx, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct spf_result, ttl_s, UINT32_MAX),
         FREE_TEXT_FIELD(struct spf_result, wanted),
+        FREE_TEXT_FIELD(struct spf_result, unchanged),
+        KEYWORD_FIELD(struct spf_result, host, exit_hosts),
 };
 const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};
+
+struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include)
+{
+	struct spf_term term;
+
+	if (sender->is_in_pool)
+		snprintf(term.text, sizeof term.text, "include:%s", include);
+	else
+		snprintf(term.text, sizeof term.text, "ip%d:%s",
+		        sender->address.length == ADDRESS_V4_BYTES ? 4 : 6,
+		        address_text(&sender->address).text);
+	return term;
+}

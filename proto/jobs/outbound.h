@@ -21,10 +21,10 @@ struct exit_probe_result {
 
 extern const struct schema exit_probe_request_schema, exit_probe_result_schema;
 
-/* --- JOB_SPF_LOOKUP --- */
+/* --- JOB_SPF_LOOKUP and JOB_EXIT_HOST --- */
 
 enum {
-	SPF_SENDERS_MAX = 32,
+	SPF_SENDERS_MAX = 40,
 	SPF_RECORD_MAX = 2000, /* bytes. RFC 7208 3.4 advises 450 */
 };
 
@@ -33,6 +33,8 @@ struct spf_sender {
 	struct address address;
 	bool is_dynamic; /* the address may change */
 	bool is_former;  /* a former exit's address; only an exact "ip4:" match counts */
+	bool is_offered; /* an exit that is not in use yet, and so is left out of `wanted` */
+	bool is_in_pool; /* result only: it is dynamic, and the request's `include` lists it */
 	bool is_listed;  /* result only: the SPF record authorizes it */
 };
 
@@ -44,6 +46,15 @@ struct spf_request {
 	unsigned count;
 };
 
+/* Where the name that we suggest for an exit points. */
+enum exit_host {
+	EXIT_HOST_FREE,  /* it has no address of its own */
+	EXIT_HOST_RIGHT, /* to the exit, which is the first sender */
+	EXIT_HOST_STALE, /* to a former exit */
+	EXIT_HOST_TAKEN, /* elsewhere, or it is a CNAME */
+	EXIT_HOSTS
+};
+
 struct spf_result {
 	struct spf_sender senders[SPF_SENDERS_MAX]; /* same senders as in the request */
 	unsigned count;
@@ -51,8 +62,20 @@ struct spf_result {
 	bool has_duplicate; /* there are several records, which makes all of them invalid */
 	bool uses_mx;       /* the record authorizes the domain's own MX hosts */
 	uint32_t ttl_s;     /* TTL of the SPF record */
-	/* The suggested record: the current one plus the missing senders. Empty if none is missing. */
+	/* The suggested record: the current one with missing senders and without former ones. "": no change.
+	 */
 	char wanted[SPF_RECORD_MAX + 1];
+	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
+	enum exit_host host;                /* JOB_EXIT_HOST only */
 };
+
+#define SPF_VERSION "v=spf1"
+
+struct spf_term {
+	char text[sizeof "include:" + DOMAIN_LENGTH_MAX];
+};
+
+/* Returns the term that authorizes `sender`. `include` is as in the request. */
+struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include);
 
 extern const struct schema spf_request_schema, spf_result_schema;

@@ -37,7 +37,8 @@ void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value)
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address)
 {
 	for (unsigned i = 0; i < monitor->count; i++) {
-		if (address_compare(&monitor->targets[i].address, address) == 0)
+		if (monitor->targets[i].is_expected &&
+		        address_compare(&monitor->targets[i].address, address) == 0)
 			return false;
 	}
 	return true;
@@ -83,7 +84,7 @@ static void update_used(struct exit_monitor *monitor, struct context *ctx)
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct address *address = &monitor->targets[i].address;
 
-		if (add_used(monitor, address))
+		if (monitor->targets[i].is_chosen && add_used(monitor, address))
 			persist_put(ctx, PERSIST_EXIT_ADDRESS, bytes_of(address->bytes, address->length),
 			        &address_schema, address);
 	}
@@ -91,10 +92,54 @@ static void update_used(struct exit_monitor *monitor, struct context *ctx)
 
 /* --- Exits --- */
 
-static struct exit_target target_of(
-        const struct friend *friend, const struct card *card, const struct exit_monitor_inputs *inputs)
+static bool is_dedicated(const struct card *card)
+{
+	return is_dedicated_server(card->domains.length, card->friends.length / KEY_SIZE);
+}
+
+static bool is_local_host(const struct settings *settings, const char *name)
+{
+	return domain_check(name, strlen(name)) == RESULT_OK && !settings_claims(settings, name) &&
+	       settings_parent_domain(settings, name) != NULL;
+}
+
+/* Returns the name that we propose for a dedicated exit, such as "vps.luz.example", or "". */
+static struct domain_name proposed_host(
+        const struct settings *settings, const struct friend *friend, const struct card *card)
+{
+	struct domain_name none = {""}, name;
+	char label[HOST_LABEL_BYTES];
+
+	if (!is_dedicated(card) || card->has_dynamic_address ||
+	        host_label(friend->name, strlen(friend->name), friend->key, label) != RESULT_OK)
+		return none;
+	label[strlen(label) - strlen("-") - KEY_SHORT_LENGTH] = '\0';
+	if (snprintf(name.text, sizeof name.text, "%s.%s", label, settings->first_domain.text) >
+	        DOMAIN_LENGTH_MAX)
+		return none;
+	return is_local_host(settings, name.text) ? name : none;
+}
+
+/*
+ * Returns exit_target.host. The name gets an SPF record, so no other friend of the exit may be able to greet
+ * with it. `report` may be NULL.
+ */
+static struct domain_name host_of(const struct settings *settings, const struct card *card,
+        const struct exit_report *report, struct domain_name proposed)
+{
+	if (report == NULL)
+		return proposed;
+	if (is_local_host(settings, report->helo.text) &&
+	        (report->bounce_helo == BOUNCE_HELO_NAME || is_dedicated(card)))
+		return report->helo;
+	return is_local_host(settings, report->ptr.text) && is_dedicated(card) ? report->ptr : proposed;
+}
+
+static struct exit_target target_of(const struct settings *settings, const struct friend *friend,
+        const struct card *card, const struct exit_monitor_inputs *inputs)
 {
 	const struct exit_report *report = relay_status_exit(inputs->reports, friend->key);
+	struct domain_name proposed = proposed_host(settings, friend, card);
 	struct exit_target target = {
 	        .next_hop = {friend->endpoint.address, card->home},
 	        .has_offer = card->offers_outbound,
@@ -104,56 +149,70 @@ static struct exit_target target_of(
 	        .is_at_limit = report != NULL && report->used >= report->limit,
 	        .is_dynamic = card->has_dynamic_address,
 	        .address = exit_address(card, report),
+	        .host = host_of(settings, card, report, proposed),
 	};
 
+	target.is_host_proposed = strcmp(target.host.text, proposed.text) == 0;
 	memcpy(target.key, friend->key, KEY_SIZE);
 	return target;
 }
 
-static struct exit_monitor find_targets(
-        const struct settings *settings, const struct exit_monitor_inputs *inputs)
+/* Adds `friend` (may be NULL) to `found` if it is chosen or offers an exit, unless it is there already. */
+static void add_target(struct exit_monitor *found, const struct settings *settings,
+        const struct exit_monitor_inputs *inputs, const struct friend *friend, bool is_chosen)
 {
-	struct exit_monitor found = {.count = 0};
+	const struct member *member = friend != NULL ? members_find(inputs->members, friend->key) : NULL;
+	struct exit_target *place;
 
-	for (unsigned i = 0; i < settings->exit_count; i++) {
-		const struct friend *friend = settings_exit(settings, i);
-		const struct member *member =
-		        friend != NULL ? members_find(inputs->members, friend->key) : NULL;
-		struct exit_target *place;
+	if (member == NULL || !member_has_card(member) || exit_monitor_get(found, friend->key) != NULL ||
+	        (!is_chosen && !(friend->is_allowed && member->card.offers_outbound)))
+		return;
+	place = found->targets +
+	        sorted_lower_bound(found->targets, found->count, sizeof *place, friend->key, by_key);
+	memmove(place + 1, place, (size_t)(found->targets + found->count++ - place) * sizeof *place);
+	*place = target_of(settings, friend, &member->card, inputs);
+	place->is_chosen = is_chosen;
+	place->is_expected = is_chosen || (settings->exit_count == 0 && is_dedicated(&member->card));
+}
 
-		if (member == NULL || !member_has_card(member))
-			continue;
-		place = found.targets +
-		        sorted_lower_bound(found.targets, found.count, sizeof *place, friend->key, by_key);
-		memmove(place + 1, place, (size_t)(found.targets + found.count++ - place) * sizeof *place);
-		*place = target_of(friend, &member->card, inputs);
-	}
-	return found;
+/* Sets only the targets of `found`. */
+static void find_targets(
+        struct exit_monitor *found, const struct settings *settings, const struct exit_monitor_inputs *inputs)
+{
+	struct bytes relays = inputs->members->self->card.selected;
+
+	found->count = 0;
+	for (unsigned i = 0; i < settings->exit_count; i++)
+		add_target(found, settings, inputs, settings_exit(settings, i), true);
+	for (size_t offset = 0; offset < relays.length && settings->domain_count > 0; offset += KEY16_SIZE)
+		add_target(found, settings, inputs, settings_friend16(settings, relays.data + offset), false);
 }
 
 static bool same_probe_inputs(const struct exit_target *a, const struct exit_target *b)
 {
 	return next_hop_equal(&a->next_hop, &b->next_hop) && a->has_offer == b->has_offer &&
-	       a->is_connected == b->is_connected && a->has_report == b->has_report &&
-	       a->is_port_blocked == b->is_port_blocked && a->is_at_limit == b->is_at_limit;
+	       a->is_chosen == b->is_chosen && a->is_connected == b->is_connected &&
+	       a->has_report == b->has_report && a->is_port_blocked == b->is_port_blocked &&
+	       a->is_at_limit == b->is_at_limit;
 }
 
-static bool same_source_address(const struct exit_target *a, const struct exit_target *b)
+static bool same_spf_inputs(const struct exit_target *a, const struct exit_target *b)
 {
-	return a->is_dynamic == b->is_dynamic && address_compare(&a->address, &b->address) == 0;
+	return a->is_dynamic == b->is_dynamic && a->is_expected == b->is_expected &&
+	       address_compare(&a->address, &b->address) == 0;
 }
 
 void exit_monitor_run(
         struct exit_monitor *monitor, struct context *ctx, const struct exit_monitor_inputs *inputs)
 {
 	const struct settings *settings = ctx->settings;
-	struct subject subjects[EXITS_MAX];
+	struct subject subjects[EXIT_TARGETS_MAX];
 	struct exit_monitor found;
 	bool have_senders_changed;
 
-	if (settings->exit_count == 0 && monitor->count == 0 && monitor->used_count == 0)
+	find_targets(&found, settings, inputs);
+	if (found.count == 0 && monitor->count == 0 && monitor->used_count == 0)
 		return;
-	found = find_targets(settings, inputs);
 	have_senders_changed = found.count != monitor->count;
 	for (unsigned i = 0; i < found.count; i++) {
 		const uint8_t *key = found.targets[i].key;
@@ -161,16 +220,20 @@ void exit_monitor_run(
 		subjects[i] = (struct subject){.name = bytes_of(key, KEY_SIZE), .owner = key};
 	}
 	task_set_subjects(ctx, JOB_EXIT_PROBE, subjects, found.count);
+	task_set_subjects(ctx, JOB_EXIT_HOST, subjects, found.count);
 	for (unsigned i = 0; i < found.count; i++) {
 		const struct exit_target *before = exit_monitor_get(monitor, found.targets[i].key);
 
 		if (before != NULL && !same_probe_inputs(before, &found.targets[i]))
 			task_refresh(ctx, JOB_EXIT_PROBE, subjects[i].name);
-		have_senders_changed |= before == NULL || !same_source_address(before, &found.targets[i]);
+		if (before != NULL && (!same_spf_inputs(before, &found.targets[i]) ||
+		                              strcmp(before->host.text, found.targets[i].host.text) != 0))
+			task_refresh(ctx, JOB_EXIT_HOST, subjects[i].name);
+		have_senders_changed |= before == NULL || !same_spf_inputs(before, &found.targets[i]);
 	}
 	for (unsigned i = 0; have_senders_changed && i < settings->domain_count; i++)
 		task_refresh(ctx, JOB_SPF_LOOKUP, text_bytes(settings->domains[i].text));
-	memcpy(monitor->targets, found.targets, sizeof found.targets);
+	memcpy(monitor->targets, found.targets, found.count * sizeof *found.targets);
 	monitor->count = found.count;
 	update_used(monitor, ctx);
 }
@@ -190,11 +253,32 @@ bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct
 	const struct exit_target *target = exit_monitor_get(monitor, key);
 	struct exit_probe_request *probe = &request->exit_probe;
 
-	if (target == NULL || !target->has_offer || ctx->settings->first_domain.text[0] == '\0')
+	if (target == NULL || !target->is_chosen || !target->has_offer ||
+	        ctx->settings->first_domain.text[0] == '\0')
 		return false;
 	probe->next_hop = target->next_hop;
 	memcpy(probe->domain, ctx->settings->first_domain.text, sizeof probe->domain);
 	return true;
+}
+
+struct domain_name exit_monitor_spf_include(const struct context *ctx)
+{
+	struct domain_name name;
+
+	if (ctx->settings->pool_count == 0 ||
+	        snprintf(name.text, sizeof name.text, "_spf.%s.%s", key16_text(ctx->key).text,
+	                ctx->settings->pools[0].text) > DOMAIN_LENGTH_MAX)
+		name.text[0] = '\0';
+	return name;
+}
+
+static void add_former_senders(const struct exit_monitor *monitor, struct spf_request *spf)
+{
+	for (unsigned i = 0; i < monitor->used_count; i++) {
+		if (exit_monitor_is_former(monitor, &monitor->used[i]))
+			spf->senders[spf->count++] =
+			        (struct spf_sender){.address = monitor->used[i], .is_former = true};
+	}
 }
 
 bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct context *ctx,
@@ -203,21 +287,30 @@ bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct c
 	struct spf_request *spf = &request->spf;
 
 	snprintf(spf->domain, sizeof spf->domain, "%s", domain);
-	if (ctx->settings->pool_count > 0 &&
-	        snprintf(spf->include, sizeof spf->include, "_spf.%s.%s", key16_text(ctx->key).text,
-	                ctx->settings->pools[0].text) >= (int)sizeof spf->include)
-		spf->include[0] = '\0';
+	snprintf(spf->include, sizeof spf->include, "%s", exit_monitor_spf_include(ctx).text);
+	add_former_senders(monitor, spf); /* first, since a former exit may still be on offer */
 	for (unsigned i = 0; i < monitor->count; i++) {
 		const struct exit_target *target = &monitor->targets[i];
 
 		if (target->address.length > 0)
-			spf->senders[spf->count++] = (struct spf_sender){
-			        .address = target->address, .is_dynamic = target->is_dynamic};
-	}
-	for (unsigned i = 0; i < monitor->used_count; i++) {
-		if (exit_monitor_is_former(monitor, &monitor->used[i]))
-			spf->senders[spf->count++] =
-			        (struct spf_sender){.address = monitor->used[i], .is_former = true};
+			spf->senders[spf->count++] = (struct spf_sender){.address = target->address,
+			        .is_dynamic = target->is_dynamic,
+			        .is_offered = !target->is_chosen};
 	}
 	return spf->count > 0;
+}
+
+bool exit_monitor_prepare_host(
+        const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE], struct job_request *request)
+{
+	const struct exit_target *target = exit_monitor_get(monitor, key);
+	struct spf_request *spf = &request->spf;
+
+	if (target == NULL || !target->is_expected || target->host.text[0] == '\0' ||
+	        target->address.length == 0)
+		return false;
+	memcpy(spf->domain, target->host.text, sizeof spf->domain);
+	spf->senders[spf->count++].address = target->address;
+	add_former_senders(monitor, spf);
+	return true;
 }

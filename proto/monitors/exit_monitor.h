@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Schedules probes of the configured exits and checks of each local domain's SPF record against their
- * addresses. The scheduler stores the results and health/outbound.h evaluates them.
+ * addresses. The scheduler stores the results and health/outbound.h evaluates them. Exits that are only
+ * on offer are looked up too, because their records must be in DNS before they are used.
  *
  * A former exit's address is remembered until no SPF record lists it, because the next user of that address
  * could otherwise send mail as us.
  *
  * Effects: EFFECT_PERSIST.
- * Tasks: JOB_EXIT_PROBE (one subject per exit key) and JOB_SPF_LOOKUP.
+ * Tasks: JOB_EXIT_PROBE and JOB_EXIT_HOST (one subject per exit key) and JOB_SPF_LOOKUP.
  * No I/O, clock or global state.
  */
 #pragma once
@@ -18,7 +19,10 @@
 
 #define PERSIST_EXIT_ADDRESS "exit-address "
 
-enum { USED_ADDRESSES_MAX = SPF_SENDERS_MAX - EXITS_MAX }; /* one SPF job fits these plus all exits */
+enum {
+	EXIT_TARGETS_MAX = EXITS_MAX + CARD_SELECTED_MAX,        /* only our relays can offer us an exit */
+	USED_ADDRESSES_MAX = SPF_SENDERS_MAX - EXIT_TARGETS_MAX, /* one SPF job fits these plus all exits */
+};
 
 /* All pointers are borrowed. */
 struct exit_monitor_inputs {
@@ -32,12 +36,16 @@ struct exit_target {
 	uint8_t key[KEY_SIZE];
 	struct next_hop next_hop;
 	bool has_offer, is_connected, has_report, is_port_blocked, is_at_limit, is_dynamic;
-	struct address address; /* see exit_address() */
+	struct address address;  /* see exit_address() */
+	bool is_chosen;          /* it is named in the `exit` setting; otherwise it is only on offer */
+	bool is_expected;        /* it is chosen, or it is dedicated and no exit has been chosen yet */
+	struct domain_name host; /* the name that it has or should get in a local domain, or "" */
+	bool is_host_proposed;   /* we chose that name; otherwise the exit reported it */
 };
 
 /* Zero-initialize before use. */
 struct exit_monitor {
-	struct exit_target targets[EXITS_MAX]; /* exits whose cards we have, sorted by key */
+	struct exit_target targets[EXIT_TARGETS_MAX]; /* exits whose cards we have, sorted by key */
 	unsigned count;
 	struct address used[USED_ADDRESSES_MAX]; /* addresses of current and former exits */
 	unsigned used_count;
@@ -56,14 +64,19 @@ void exit_monitor_run(
 /* Returns the exit with this key, or NULL. */
 const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if no current exit has `address`. */
+/* Returns true if no expected exit has `address`. */
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
 
 /* Returns what the last SPF lookup for `domain` found for `address`, or NULL if it has no answer. */
 const struct spf_sender *exit_monitor_spf_sender(
         const struct context *ctx, const char *domain, const struct address *address);
 
-/* These build the JOB_EXIT_PROBE and JOB_SPF_LOOKUP requests; see struct task_hooks. */
+/* Returns the name whose SPF record lists our exits' dynamic addresses, or "" without a pool. */
+struct domain_name exit_monitor_spf_include(const struct context *ctx);
+
+/* These build the requests for the three tasks; see struct task_hooks. */
+bool exit_monitor_prepare_host(
+        const struct exit_monitor *monitor, const uint8_t key[KEY_SIZE], struct job_request *request);
 bool exit_monitor_prepare_probe(const struct exit_monitor *monitor, const struct context *ctx,
         const uint8_t key[KEY_SIZE], struct job_request *request);
 bool exit_monitor_prepare_spf(const struct exit_monitor *monitor, const struct context *ctx,

@@ -119,7 +119,35 @@ def test_failed_address_lookup_does_not_mean_unlisted(net, look_up):
         (f"-ip4:{EXIT} ip4:{EXIT}/24 ip4:203.0.113.7 a:vps.{DOMAIN}", False),
     ],
 )
-def test_former_exit_is_found_by_its_address_and_never_added(look_up, terms, is_listed):
+def test_former_exit_is_found_by_its_address_and_left_out(look_up, terms, is_listed):
     found = look_up(f"v=spf1 {terms}", senders=[{"address": EXIT, "is_former": True}, {"address": EXIT6}])
     assert found["senders"][0].get("is_listed", False) == is_listed
-    assert found["wanted"] == f"v=spf1 ip6:{EXIT6} {terms}"
+    kept = [term for term in terms.split() if not (is_listed and EXIT in term)]
+    assert found["wanted"].split() == ["v=spf1", f"ip6:{EXIT6}", *kept]
+
+
+def test_offered_exit_is_checked_but_not_added(look_up):
+    found = look_up("v=spf1 mx -all", senders=[{"address": EXIT, "is_offered": True}])
+    assert not found["senders"][0].get("is_listed")
+    assert (found["wanted"], found["unchanged"]) == ("", "v=spf1 mx -all")
+
+
+@pytest.mark.parametrize(
+    "records, state, is_listed",
+    [
+        ("", "free", False),
+        (f"vps A {EXIT}\nmeshd-wildcard A {EXIT}", "free", False),  # as a wildcard would answer
+        (f'vps A {EXIT}\nvps TXT "v=spf1 a -all"', "right", True),
+        (f'vps A {EXIT}\nvps TXT "v=spf1 -all"', "right", False),
+        ('vps A 203.0.113.78\nvps TXT "v=spf1 a -all"', "stale", True),
+        ("vps A 203.0.113.79", "taken", False),
+        (f"vps AAAA {EXIT6}", "taken", False),
+        (f"vps CNAME www\nwww A {EXIT}", "taken", False),
+    ],
+)
+def test_exit_name_is_free_only_without_records_of_its_own(net, job, records, state, is_listed):
+    configure()
+    host(net, {ONE: records})
+    senders = [{"address": EXIT}, {"address": "203.0.113.78", "is_former": True}]
+    found = job("exit-host", domain=f"vps.{DOMAIN}", senders=senders)
+    assert (found["host"], found["senders"][0].get("is_listed", False)) == (state, is_listed)

@@ -385,8 +385,7 @@ static ldns_pkt *query_following_cnames(
 	alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
 	if (alias == NULL)
 		return response;
-	if (aliases_left > 0 && dns_name_text(ldns_rr_rdf(alias, 0), target) &&
-	        domain_check(target, strlen(target)) == RESULT_OK)
+	if (aliases_left > 0 && dns_name_text(ldns_rr_rdf(alias, 0), target) && dns_name_is_host(target))
 		final = query_following_cnames(client, target, type, aliases_left - 1);
 	if (final != NULL) {
 		ldns_rr *copy = ldns_rr_clone(alias);
@@ -422,3 +421,18 @@ ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_
 }
 
 /* NOLINTEND(misc-no-recursion) */
+
+bool dns_matches_wildcard(struct dns_client *client, const char *name)
+{
+	struct dns_server host = {.address_count = 0}, sibling = {.address_count = 0};
+
+	snprintf(sibling.name, sizeof sibling.name, "meshd-wildcard%s", name + strcspn(name, "."));
+	dns_resolve_uncached(client, sibling.name, &sibling);
+	if (sibling.address_count > 0)
+		dns_resolve_uncached(client, name, &host);
+	for (unsigned i = 0; i < host.address_count; i++) {
+		if (address_compare(&host.addresses[i], &sibling.addresses[0]) == 0)
+			return true;
+	}
+	return false;
+}

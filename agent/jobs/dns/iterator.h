@@ -66,6 +66,12 @@ ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_
 /* Queries the authoritative servers, following CNAMEs; returns like dns_query_resolver(). */
 ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
 
+/*
+ * Returns true if `name` has the same address as a sibling that nobody would create, which suggests that
+ * only a wildcard covers it. `name` has at least two labels. Bypasses caches.
+ */
+bool dns_matches_wildcard(struct dns_client *client, const char *name);
+
 /* Queries server `index` of `parent` for a zone cut at `name`. Sets `child` on DNS_CUT_FOUND. */
 enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, unsigned index,
         const char *name, struct dns_zone *child);

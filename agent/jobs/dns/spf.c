@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * JOB_SPF_LOOKUP: checks whether a local domain's SPF record (RFC 7208) authorizes our exits, and suggests a
- * record that does.
+ * record that does. JOB_EXIT_HOST does the same for an exit's host name, and also checks its address.
  *
  * This is not a full verifier: it looks for a pass that holds for every message at all times. "ptr" and
  * macros that depend on the message never match. Nor does "mx", because an exit keeps sending while withdrawn
@@ -19,8 +19,6 @@ enum {
 	LOOKUPS_MAX = 10, /* RFC 7208 4.6.4 */
 	TERM_SIZE = DNS_NAME_SIZE + sizeof "+redirect=/32//128",
 };
-
-#define VERSION "v=spf1"
 
 /* The SPF records of one name. */
 struct policy {
@@ -42,6 +40,7 @@ struct evaluation {
 	struct dns_client *client;
 	const struct address *address;
 	unsigned lookups;
+	const char *known_host; /* a name that has or will have `address`; may be NULL */
 };
 
 /* --- Reading --- */
@@ -58,12 +57,12 @@ static bool read_policy(const ldns_pkt *response, struct policy *policy)
 		char *text = dns_record_is(record, NULL, LDNS_RR_TYPE_TXT) ? dns_record_text(record) : NULL;
 		size_t used = strlen(policy->terms), room = sizeof policy->terms - used;
 
-		if (text != NULL && strcspn(text, " ") == strlen(VERSION) &&
-		        strncasecmp(text, VERSION, strlen(VERSION)) == 0) {
+		if (text != NULL && strcspn(text, " ") == strlen(SPF_VERSION) &&
+		        strncasecmp(text, SPF_VERSION, strlen(SPF_VERSION)) == 0) {
 			policy->count++;
 			policy->ttl_s = ldns_rr_ttl(record);
-			fits &= (size_t)snprintf(policy->terms + used, room, "%s", text + strlen(VERSION)) <
-			        room;
+			fits &= (size_t)snprintf(
+			                policy->terms + used, room, "%s", text + strlen(SPF_VERSION)) < room;
 		}
 		free(text);
 	}
@@ -242,7 +241,9 @@ static enum outcome match(struct evaluation *evaluation, const char *domain, con
 	if (ip4 != NULL || ip6 != NULL)
 		return match_ip(evaluation, ip4 != NULL ? ip4 : ip6);
 	if (host != NULL && read_name(host, domain, name))
-		return match_host(evaluation, name, host);
+		return evaluation->known_host != NULL && strcmp(name, evaluation->known_host) == 0
+		               ? PASS
+		               : match_host(evaluation, name, host);
 	if (exists != NULL && read_name(exists, domain, name))
 		return match_exists(evaluation, name);
 	if (include != NULL && read_name(include, domain, name)) {
@@ -291,18 +292,31 @@ static bool uses_mx(const struct policy *policy, const char *domain)
 	return false;
 }
 
-/* Tests whether the record itself authorizes this single address, as opposed to a network or a host. */
+/* Tests whether `term` authorizes this single address, as opposed to a network or a host. */
+static bool is_ip4_term(const char *term, const struct address *address)
+{
+	const char *argument = argument_of(term, "ip4"), *length = strchr(term, '/');
+
+	return argument != NULL && strchr("-~?", term[0]) == NULL &&
+	       (length == NULL || strcmp(length, "/32") == 0) &&
+	       match_ip(&(struct evaluation){.address = address}, argument) == PASS;
+}
+
 static bool has_ip4_term(const struct policy *policy, const struct address *address)
 {
 	char term[TERM_SIZE];
 
 	for (const char *rest = policy->terms; next_term(&rest, term);) {
-		const char *argument = argument_of(term, "ip4"), *length = strchr(term, '/');
+		if (is_ip4_term(term, address))
+			return true;
+	}
+	return false;
+}
 
-		if (argument == NULL || strchr("-~?", term[0]) != NULL ||
-		        (length != NULL && strcmp(length, "/32") != 0))
-			continue;
-		if (match_ip(&(struct evaluation){.address = address}, argument) == PASS)
+static bool is_for_former_sender(const char *term, const struct spf_result *found)
+{
+	for (unsigned i = 0; i < found->count; i++) {
+		if (found->senders[i].is_former && is_ip4_term(term, &found->senders[i].address))
 			return true;
 	}
 	return false;
@@ -327,7 +341,8 @@ static void add_term(struct buffer *record, const char *prefix, const char *rest
  * Appends the existing terms, merging multiple records into one with a single final "all". A domain with no
  * record gets "~all" instead of "-all", since it may have senders that the operator has forgotten.
  */
-static void add_existing_terms(struct buffer *record, const struct policy *policy)
+static void add_existing_terms(
+        struct buffer *record, const struct policy *policy, const struct spf_result *found)
 {
 	char term[TERM_SIZE], last[TERM_SIZE] = "~all";
 
@@ -338,7 +353,7 @@ static void add_existing_terms(struct buffer *record, const struct policy *polic
 			memcpy(last, term, sizeof last);
 		else if (policy->count > 1 && target != NULL && target[0] == '=')
 			add_term(record, "include:", target + 1);
-		else
+		else if (!is_for_former_sender(term, found))
 			add_term(record, "", term);
 	}
 	if (policy->count != 1)
@@ -350,7 +365,7 @@ static bool is_listed_by_pool(
         const struct dns_client *client, const struct spf_request *request, const struct address *address)
 {
 	struct dns_client own_budget = *client;
-	struct evaluation evaluation = {&own_budget, address, 0};
+	struct evaluation evaluation = {.client = &own_budget, .address = address};
 
 	return request->include[0] != '\0' && evaluate_name(&evaluation, request->include) == PASS;
 }
@@ -359,33 +374,28 @@ static bool is_listed_by_pool(
  * Builds the suggested record, with the missing senders first so that no other term can fail before they
  * match. Returns false if the result is too long.
  */
-static bool merge(const struct dns_client *client, const struct spf_request *request,
-        const struct policy *policy, struct spf_result *found)
+static bool merge(const struct spf_request *request, const struct policy *policy,
+        const struct spf_result *found, char text[SPF_RECORD_MAX + 1])
 {
 	struct buffer record = {.max = SPF_RECORD_MAX};
 	bool fits;
 
-	buffer_append_texts(&record, VERSION " ");
+	buffer_append_texts(&record, SPF_VERSION " ");
 	for (unsigned i = 0; i < found->count; i++) {
 		const struct spf_sender *sender = &found->senders[i];
 
-		if (sender->is_listed || sender->is_former)
-			continue;
-		if (sender->is_dynamic && is_listed_by_pool(client, request, &sender->address))
-			add_term(&record, "include:", request->include);
-		else
-			add_term(&record, sender->address.length == ADDRESS_V4_BYTES ? "ip4:" : "ip6:",
-			        address_text(&sender->address).text);
+		if (!sender->is_listed && !sender->is_former && !sender->is_offered)
+			add_term(&record, "", spf_sender_term(sender, request->include).text);
 	}
-	add_existing_terms(&record, policy);
+	add_existing_terms(&record, policy, found);
 	fits = record.error == RESULT_OK;
 	if (fits)
-		snprintf(found->wanted, sizeof found->wanted, "%.*s", (int)record.length - 1, record.data);
+		snprintf(text, SPF_RECORD_MAX + 1, "%.*s", (int)record.length - 1, record.data);
 	buffer_fini(&record);
 	return fits;
 }
 
-/* --- The job --- */
+/* --- The jobs --- */
 
 /* Bypasses caches, since the operator may be waiting for a change to take effect. */
 static bool fetch_own_policy(
@@ -403,16 +413,14 @@ static bool fetch_own_policy(
 	return result->error == JOB_OK;
 }
 
-void job_spf_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
+static void check_senders(struct dns_client client, const struct spf_request *wanted, const char *known_host,
+        struct job_result *result)
 {
-	const struct spf_request *wanted = &request->spf;
 	struct spf_result *found = &result->spf;
 	struct policy policy = {.count = 0};
-	struct dns_client client;
-	bool lacks_sender = false;
+	bool needs_change = false;
 
-	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result) ||
-	        !fetch_own_policy(&client, wanted->domain, &policy, result))
+	if (!fetch_own_policy(&client, wanted->domain, &policy, result))
 		return;
 	found->has_record = policy.count > 0;
 	found->has_duplicate = policy.count > 1;
@@ -421,22 +429,71 @@ void job_spf_lookup(const struct worker *worker, const struct job_request *reque
 	for (; found->count < wanted->count; found->count++) {
 		struct spf_sender *sender = &found->senders[found->count];
 		struct dns_client own_budget = client;
-		struct evaluation evaluation = {&own_budget, &wanted->senders[found->count].address, 0};
+		struct evaluation evaluation = {
+		        &own_budget, &wanted->senders[found->count].address, 0, known_host};
 		enum outcome outcome;
 
 		*sender = wanted->senders[found->count];
 		if (sender->is_former) {
 			sender->is_listed = has_ip4_term(&policy, &sender->address);
+			needs_change |= sender->is_listed;
 			continue;
 		}
 		outcome = evaluate(&evaluation, wanted->domain, &policy);
-		if (outcome == NO_ANSWER) {
+		if (outcome == NO_ANSWER && !sender->is_offered) {
 			job_result_fail(result, JOB_ERROR_FAILED, own_budget.error);
 			return;
 		}
 		sender->is_listed = outcome == PASS;
-		lacks_sender |= !sender->is_listed;
+		sender->is_in_pool = !sender->is_listed && sender->is_dynamic &&
+		                     is_listed_by_pool(&client, wanted, &sender->address);
+		needs_change |= !sender->is_listed && !sender->is_offered;
 	}
-	if (lacks_sender && !merge(&client, wanted, &policy, found))
+	if (!merge(wanted, &policy, found, needs_change ? found->wanted : found->unchanged) && needs_change)
 		job_result_fail(result, JOB_ERROR_FAILED, text_reason("the SPF record is too long"));
+}
+
+void job_spf_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct dns_client client;
+
+	if (dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result))
+		check_senders(client, &request->spf, NULL, result);
+}
+
+static enum exit_host classify_host(const struct dns_server *host, const struct spf_request *request)
+{
+	for (unsigned k = request->count; k-- > 0;) { /* former exits first */
+		for (unsigned i = 0; i < host->address_count; i++) {
+			if (address_compare(&host->addresses[i], &request->senders[k].address) == 0)
+				return request->senders[k].is_former ? EXIT_HOST_STALE : EXIT_HOST_RIGHT;
+		}
+	}
+	return host->address_count > 0 ? EXIT_HOST_TAKEN : EXIT_HOST_FREE;
+}
+
+void job_exit_host(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const char *name = request->spf.domain;
+	struct spf_result *found = &result->spf;
+	struct dns_server host = {.address_count = 0};
+	struct dns_client client;
+	ldns_pkt *alias;
+
+	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result))
+		return;
+	alias = dns_query_uncached(&client, name, LDNS_RR_TYPE_CNAME);
+	if (alias == NULL) {
+		job_result_fail(result, JOB_ERROR_FAILED, client.error);
+		return;
+	}
+	dns_resolve_uncached(&client, name, &host);
+	found->host = ldns_pkt_ancount(alias) > 0 ? EXIT_HOST_TAKEN : classify_host(&host, &request->spf);
+	ldns_pkt_free(alias);
+	check_senders(client, &request->spf, name, result);
+	/* Adding the SPF record would hide a wildcard, so the name needs an A record of its own. */
+	if (host.address_count > 0 && !found->senders[0].is_listed && dns_matches_wildcard(&client, name)) {
+		found->host = EXIT_HOST_FREE;
+		found->has_record = false;
+	}
 }
