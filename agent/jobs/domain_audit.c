@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/dns/dane.h"
 #include "agent/jobs/dns/mx.h"
 #include "agent/jobs/dns/rrsig.h"
 #include "agent/jobs/job.h"
@@ -28,6 +28,8 @@ enum {
 	SERVER_TIMEOUT_MS = 9000,
 	UDP_ATTEMPTS = 2,
 	DS_ALGORITHM_FIELD = 1,
+	UNKNOWN_TTL_S = 86400, /* longer than resolvers cache a negative answer */
+	SOA_MINIMUM_FIELD = 6,
 };
 
 /* Shared between threads. Each thread writes only its own entries in `zone` and `found`. */
@@ -291,36 +293,97 @@ static bool add_addresses(
 	return true;
 }
 
-/* Resolves our static MX host. dns_find_host() won't do: it keeps fewer addresses and hides timeouts. */
-static void resolve_static_host(struct dns_client client, struct audited_host *host)
+/* Sets `host->tlsa`. Most hosts have no TLSA records, so a cheap query comes before the validation. */
+static void add_tlsa(struct dns_client *client, struct dns_zone *zone, struct audited_host *host)
 {
+	ldns_pkt *response = query_any(client, zone, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA);
+
+	if (response == NULL || ldns_pkt_ancount(response) > 0)
+		host->tlsa = dns_validate_tlsa(client, zone, host->name);
+	if (host->tlsa.status == TLSA_UNVALIDATED)
+		host->reason = reason_about("TLSA", client->error);
+	ldns_pkt_free(response);
+}
+
+/* Resolves our static MX host. dns_find_host() won't do: it keeps fewer addresses and hides timeouts. */
+static void resolve_static_host(const struct audit *audit, struct audited_host *host)
+{
+	struct dns_client client = audit->client;
 	struct dns_zone zone;
 
 	client.deadline_ms = blocking_now_ms() + ZONE_TIMEOUT_MS + SERVER_TIMEOUT_MS;
-	host->status = MX_HOST_STATIC;
-	if (dns_find_zone(&client, host->name, &zone) &&
-	        add_addresses(&client, &zone, LDNS_RR_TYPE_A, host) &&
-	        add_addresses(&client, &zone, LDNS_RR_TYPE_AAAA, host))
+	if (!dns_find_zone(&client, host->name, &zone) ||
+	        !add_addresses(&client, &zone, LDNS_RR_TYPE_A, host) ||
+	        !add_addresses(&client, &zone, LDNS_RR_TYPE_AAAA, host)) {
+		host->status = MX_HOST_STATIC_UNRESOLVED;
+		host->address_count = 0;
+		host->reason = client.error;
 		return;
-	host->status = MX_HOST_STATIC_UNRESOLVED;
-	host->address_count = 0;
-	host->reason = client.error;
+	}
+	host->status = MX_HOST_STATIC;
+	if (audit->found->security != DELEGATION_UNSIGNED || strcmp(zone.name, audit->zone.name) != 0)
+		add_tlsa(&client, &zone, host);
 }
 
-static void audit_host(void *context, unsigned index)
+/* Resolves the name that we will suggest as the static MX, unless it is an MX host already. */
+static void resolve_planned_host(const struct audit *audit)
 {
-	struct audit *audit = context;
-	struct audited_host *host = &audit->found->hosts[index];
+	struct audited_host host = {.address_count = 0};
+	struct dns_client client = audit->client;
+
+	if (snprintf(host.name, sizeof host.name, "%s.%s", audit->own_label, audit->domain) >
+	                DOMAIN_LENGTH_MAX ||
+	        audit_find_host(audit->found, host.name) != NULL)
+		return;
+	resolve_static_host(audit, &host);
+	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
+	if (host.address_count > 0 && dns_matches_wildcard(&client, host.name))
+		host.address_count = 0;
+	audit->found->planned = host;
+}
+
+static void audit_host(const struct audit *audit, struct audited_host *host)
+{
 	uint8_t key[KEY16_SIZE];
 
 	if (domain_check(host->name, strlen(host->name)) == RESULT_OK && key16_parse_label(host->name, key) &&
 	        strcmp(key16_text(key).text, audit->own_label) == 0)
-		resolve_static_host(audit->client, host);
+		resolve_static_host(audit, host);
 	else
 		mx_host_probe(audit->client, audit->helo_name, audit->domain, audit->own_label, host);
 }
 
 /* --- The job --- */
+
+/* Uses the SOA minimum even if the SOA's TTL is lower, as signers did for NSEC records before RFC 9077. */
+static void find_negative_ttl(struct audit *audit)
+{
+	struct dns_client client = audit->client;
+	const ldns_rr *soa;
+	ldns_pkt *response;
+
+	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
+	response = query_any(&client, &audit->zone, audit->zone.name, LDNS_RR_TYPE_SOA);
+	soa = response != NULL ? dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_SOA) : NULL;
+	audit->found->negative_ttl_s = soa != NULL && ldns_rr_rd_count(soa) > SOA_MINIMUM_FIELD
+	                                       ? ldns_rdf2native_int32(ldns_rr_rdf(soa, SOA_MINIMUM_FIELD))
+	                                       : UNKNOWN_TTL_S;
+	ldns_pkt_free(response);
+}
+
+/* Audits MX host `index`. The two indexes after the hosts run the remaining lookups alongside them. */
+static void run_lookup(void *context, unsigned index)
+{
+	struct audit *audit = context;
+	struct domain_audit *found = audit->found;
+
+	if (index < found->host_count)
+		audit_host(audit, &found->hosts[index]);
+	else if (index == found->host_count)
+		find_negative_ttl(audit);
+	else if (audit->client.settings->pool_count == 0 && audit->own_label[0] != '\0')
+		resolve_planned_host(audit);
+}
 
 static bool resolver_has_mx(struct dns_client client, const char *domain)
 {
@@ -364,7 +427,8 @@ void job_domain_audit(
 		for (unsigned k = 0; k < found->servers[i].record_count; k++)
 			add_host(&audit, &found->servers[i].records[k]);
 	}
-	parallel_for(found->host_count, audit_host, &audit);
+	if (has_answer)
+		parallel_for(found->host_count + 2, run_lookup, &audit);
 	found->is_own_implicit_mx = has_answer && !has_mx && mx_host_is_ours(audit.client, audit.domain);
 	found->resolver_answers = !has_answer && resolver_has_mx(audit.client, audit.domain);
 }

@@ -2,6 +2,7 @@
 #include "proto/jobs/domain_audit.h"
 
 #include <limits.h>
+#include <string.h>
 
 static const char *const securities[DELEGATION_SECURITIES] = {
         [DELEGATION_UNKNOWN] = "unknown",
@@ -38,8 +39,22 @@ static const struct field audited_server_fields[] = {
 };
 static const struct schema audited_server_schema = {SCHEMA(struct audited_server, audited_server_fields)};
 
+static const char *const tlsa_statuses[TLSA_STATUSES] = {
+        [TLSA_NONE] = "none",
+        [TLSA_UNVALIDATED] = "unvalidated",
+        [TLSA_VALIDATED] = "validated",
+};
+
+static const struct field tlsa_set_fields[] = {
+        KEYWORD_FIELD(struct tlsa_set, status, tlsa_statuses),
+        ARRAY_FIELD(struct tlsa_set, pins, count, TLSA_PINS_MAX, &pin_schema),
+        FLAG_FIELD(struct tlsa_set, has_others),
+        FIELD(FIELD_UINT, struct tlsa_set, ttl_s, UINT32_MAX),
+};
+static const struct schema tlsa_set_schema = {SCHEMA(struct tlsa_set, tlsa_set_fields)};
+
 static const struct field audited_host_fields[] = {
-        FIELD(FIELD_STRING, struct audited_host, name, 0),
+        FIELD(FIELD_STRING, struct audited_host, name, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct audited_host, preference, UINT16_MAX),
         KEYWORD_FIELD(struct audited_host, status, host_statuses),
         FIELD(FIELD_FLAG, struct audited_host, is_member_alias, 0, .is_optional = true),
@@ -47,6 +62,7 @@ static const struct field audited_host_fields[] = {
         ARRAY_FIELD(struct audited_host, addresses, address_count, AUDIT_ADDRESSES_MAX, &address_schema,
                 .is_optional = true),
         FIELD(FIELD_FLAG, struct audited_host, has_other_ipv4, 0, .is_appended = true),
+        RECORD_FIELD(struct audited_host, tlsa, &tlsa_set_schema),
 };
 static const struct schema audited_host_schema = {SCHEMA(struct audited_host, audited_host_fields)};
 
@@ -58,6 +74,8 @@ static const struct field domain_audit_fields[] = {
         LIST_FIELD(struct domain_audit, hosts, host_count, UINT_MAX, &audited_host_schema),
         FIELD(FIELD_FLAG, struct domain_audit, is_own_implicit_mx, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct domain_audit, is_unregistered, 0, .is_optional = true),
+        RECORD_FIELD(struct domain_audit, planned, &audited_host_schema),
+        FIELD(FIELD_UINT, struct domain_audit, negative_ttl_s, UINT32_MAX, .is_appended = true),
 };
 const struct schema domain_audit_schema = {SCHEMA(struct domain_audit, domain_audit_fields)};
 
@@ -68,4 +86,22 @@ bool audited_host_has(const struct audited_host *host, const struct address *add
 			return true;
 	}
 	return false;
+}
+
+bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = 0; i < set->count; i++) {
+		if (memcmp(set->pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+const struct audited_host *audit_find_host(const struct domain_audit *audit, const char *name)
+{
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		if (strcmp(audit->hosts[i].name, name) == 0)
+			return &audit->hosts[i];
+	}
+	return strcmp(audit->planned.name, name) == 0 ? &audit->planned : NULL;
 }

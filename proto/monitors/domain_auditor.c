@@ -102,11 +102,25 @@ static bool has_answer(const struct domain_audit *audit)
 	return false;
 }
 
+/* Starts the wait for caches if `host` has gained a pin since the previous audit. */
+static void note_new_pins(struct audited_domain *entry, const struct audited_host *host, int64_t now_ms)
+{
+	const struct audited_host *before = audit_find_host(&entry->audit, host->name);
+
+	for (unsigned i = 0; before != NULL && i < host->tlsa.count; i++) {
+		if (!tlsa_set_has(&before->tlsa, host->tlsa.pins[i]))
+			entry->pins_cached_until_ms = max_ms(
+			        entry->pins_cached_until_ms, now_ms + (int64_t)before->tlsa.ttl_s * 1000);
+	}
+}
+
 bool domain_auditor_on_result(struct domain_auditor *auditor, const struct context *ctx, const char *domain,
         const struct job_result *result)
 {
 	struct audited_domain *entry = find(auditor, domain);
 
+	for (unsigned i = 0; i < result->domain_audit.host_count; i++)
+		note_new_pins(entry, &result->domain_audit.hosts[i], ctx->now.mono_ms);
 	record_fini(&domain_audit_schema, &entry->audit);
 	record_copy(&domain_audit_schema, &entry->audit, &result->domain_audit);
 	entry->audited_ms = result->error == JOB_OK ? max_ms(ctx->now.mono_ms, 1) : 0;

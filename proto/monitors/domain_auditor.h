@@ -26,6 +26,8 @@ struct audited_domain {
 	int64_t audited_ms; /* time of `audit` (monotonic); 0 if none or the last job failed */
 	struct domain_audit audit;
 	struct reason reason; /* why the last job failed; else "" */
+	/* Until then, resolvers may have cached TLSA records that lack the newest pin (monotonic). */
+	int64_t pins_cached_until_ms;
 
 	struct mx_summary mx; /* as of the latest domain_auditor_run() */
 };

@@ -125,6 +125,13 @@ def test_static_mx_is_resolved_authoritatively_and_not_probed(net, job):
         assert hosts()[0] == ("static_unresolved", [], "SERVFAIL")
 
 
+def test_audit_reads_how_long_a_missing_name_is_cached(net, audit):
+    host(net, {ONE: ""})
+    known = audit()["negative_ttl_s"]
+    net.tamper[ONE] = failing("SOA")
+    assert 0 < known < audit()["negative_ttl_s"]
+
+
 def test_audit_recognizes_local_hosts_and_member_aliases(net, audit):
     configure(f"home a.{DOMAIN} 25\npublic_address b.{DOMAIN}")
     host(net, {ONE: f"@ MX 1 a\n@ MX 2 b\n@ MX 3 c\n@ MX 4 d\nc CNAME {MEMBER_NAME}.\nd CNAME e"})

@@ -3,6 +3,8 @@
  * JOB_DANE_LOOKUP: finds which of a domain's MX hosts have TLSA records, as a DANE sender would (RFC 7672
  * 2.2).
  */
+#include "agent/jobs/dns/dane.h"
+
 #include <stdio.h>
 
 #include "agent/jobs/blocking_io.h"
@@ -15,6 +17,72 @@ enum {
 	RESOLVER_TIMEOUT_MS = 8000,
 	DOMAIN_TIMEOUT_MS = 6000, /* 8 domains and the resolver check take 56 s at most */
 };
+
+struct tlsa_name dns_tlsa_name(const char *host)
+{
+	struct tlsa_name name;
+
+	snprintf(name.text, sizeof name.text, "_25._tcp.%.*s", DOMAIN_LENGTH_MAX, host);
+	return name;
+}
+
+/* Returns the pin in a "3 1 1" record, or NULL for any other TLSA record. */
+static const uint8_t *pin_of(const ldns_rr *record)
+{
+	static const uint8_t parameters[] = {3, 1, 1}; /* DANE-EE, SPKI, SHA-256 (RFC 7218) */
+	const ldns_rdf *data = ldns_rr_rdf(record, sizeof parameters);
+
+	if (data == NULL || ldns_rdf_size(data) != PIN_SIZE)
+		return NULL;
+	for (size_t i = 0; i < sizeof parameters; i++) {
+		if (ldns_rdf2native_int8(ldns_rr_rdf(record, i)) != parameters[i])
+			return NULL;
+	}
+	return ldns_rdf_data(data);
+}
+
+struct tlsa_set dns_read_tlsa(const ldns_pkt *response)
+{
+	struct tlsa_set set = {.count = 0};
+
+	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
+		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
+		const uint8_t *pin;
+
+		if (!dns_record_is(record, NULL, LDNS_RR_TYPE_TLSA))
+			continue;
+		pin = pin_of(record);
+		set.ttl_s = ldns_rr_ttl(record);
+		if (pin != NULL && set.count < TLSA_PINS_MAX)
+			memcpy(set.pins[set.count++], pin, PIN_SIZE);
+		else
+			set.has_others = true;
+	}
+	return set;
+}
+
+struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zone, const char *host)
+{
+	struct tlsa_set set = {.status = TLSA_NONE};
+	struct dns_validator validator;
+	enum dns_security security;
+	ldns_pkt *response;
+
+	dns_validator_init(&validator, client, zone);
+	security = dns_validate(&validator, dns_tlsa_name(host).text, LDNS_RR_TYPE_TLSA, &response);
+	if (security == DNS_SECURE) {
+		set = dns_read_tlsa(response);
+		set.status = set.count > 0 || set.has_others ? TLSA_VALIDATED : TLSA_NONE;
+	} else if (security != DNS_INSECURE) {
+		set.status = TLSA_UNVALIDATED;
+		client->error = validator.reason;
+	}
+	ldns_pkt_free(response);
+	dns_validator_fini(&validator);
+	return set;
+}
+
+/* --- The job --- */
 
 static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 {
@@ -32,12 +100,10 @@ static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 /* Sets `has_tlsa`. Returns false if the lookup is inconclusive. */
 static bool look_up_host(struct dns_validator *validator, struct dane_host *host)
 {
-	char name[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
-	enum dns_security security;
 	ldns_pkt *response;
+	enum dns_security security =
+	        dns_validate(validator, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA, &response);
 
-	snprintf(name, sizeof name, "_25._tcp.%.*s", DOMAIN_LENGTH_MAX, host->name);
-	security = dns_validate(validator, name, LDNS_RR_TYPE_TLSA, &response);
 	host->has_tlsa = security == DNS_SECURE &&
 	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;
 	ldns_pkt_free(response);
