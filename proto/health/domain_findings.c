@@ -240,11 +240,7 @@ struct finding domain_diagnose_servers(
 
 enum { IMPLICIT_MX_PREFERENCE = 10 };
 
-/*
- * Returns true if `host` was synthesized by Cloudflare, which replaces a proxied MX host with a generated
- * name for the real addresses. The operator never sees that name, so a remedy must not mention it.
- */
-static bool is_proxied(const struct audited_host *host)
+bool domain_host_is_proxied(const struct audited_host *host)
 {
 	return strncmp(host->name, "_dc-mx.", strlen("_dc-mx.")) == 0;
 }
@@ -292,8 +288,8 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	return false;
 }
 
-static struct finding diagnose_host(
-        const struct health_inputs *inputs, const struct audited_host *host, uint16_t our_preference)
+static struct finding diagnose_host(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_host *host, uint16_t our_preference)
 {
 	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
 		return plain_finding(FINDING_NONE);
@@ -301,7 +297,11 @@ static struct finding diagnose_host(
 		return host_finding(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
 	if (points_to_relays(inputs, host))
 		return plain_finding(FINDING_NONE); /* relays are tested by canaries */
-	if (host->status == MX_HOST_UNREACHABLE && is_proxied(host))
+	/* A home without a public address is told to keep its old MX behind ours for a while (dns_records.h).
+	 */
+	if (host->preference > our_preference && ctx->settings->public4.length == 0)
+		return plain_finding(FINDING_NONE);
+	if (host->status == MX_HOST_UNREACHABLE && domain_host_is_proxied(host))
 		return proxied_host_finding(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
 		return host_finding(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
@@ -326,7 +326,7 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 		if (host->is_member_alias)
 			return finding;
 		/* A relay would defer mail for this domain, so a host that replies 2xx or 5xx is not one. */
-		if (is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
+		if (domain_host_is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
 		        host->status != MX_HOST_REFUSES)
 			return proxied_host_finding(FINDING_MX_WRONG_NAME, host);
 	}
@@ -360,8 +360,8 @@ struct finding domain_adjust_mx_advice(
 	return advice;
 }
 
-struct finding domain_diagnose_hosts(
-        const struct health_inputs *inputs, const char *domain, uint16_t preference)
+struct finding domain_diagnose_hosts(const struct context *ctx, const struct health_inputs *inputs,
+        const char *domain, uint16_t preference)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 	struct finding diagnosis =
@@ -369,7 +369,7 @@ struct finding domain_diagnose_hosts(
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
-		struct finding finding = diagnose_host(inputs, host, preference);
+		struct finding finding = diagnose_host(ctx, inputs, host, preference);
 
 		finding.preference = host->preference;
 		if (finding.code != FINDING_NONE)

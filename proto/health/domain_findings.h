@@ -18,8 +18,8 @@ struct finding domain_diagnose_servers(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Diagnoses the domain's non-pool MX hosts, or returns FINDING_NONE. `preference` is from our MX record. */
-struct finding domain_diagnose_hosts(
-        const struct health_inputs *inputs, const char *domain, uint16_t preference);
+struct finding domain_diagnose_hosts(const struct context *ctx, const struct health_inputs *inputs,
+        const char *domain, uint16_t preference);
 
 /* Returns FINDING_DOMAIN_NS_FAULTY if one name server of the domain is silent while another answers. */
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
@@ -50,6 +50,12 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
  */
 struct finding domain_adjust_mx_advice(
         const struct health_inputs *inputs, const char *domain, struct finding advice);
+
+/*
+ * Returns true if `host` was synthesized by Cloudflare, which replaces a proxied MX host with a generated
+ * name for the real addresses. The operator never sees that name, so a remedy must not mention it.
+ */
+bool domain_host_is_proxied(const struct audited_host *host);
 
 /* Returns true if MX host `name` is not this server and resolves only to our relays. */
 bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);

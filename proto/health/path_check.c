@@ -333,7 +333,8 @@ static struct finding diagnose_mx_pointing_to_us(const struct path *path)
 
 	finding = finding_worse(finding, mx_guard_after_change(path->ctx, inputs->members, path->mx,
 	                                         path->serving, path->serving_count));
-	return finding_worse(finding, domain_diagnose_hosts(inputs, path->domain, path->mx->preference));
+	return finding_worse(
+	        finding, domain_diagnose_hosts(path->ctx, inputs, path->domain, path->mx->preference));
 }
 
 static struct finding diagnose_mx(const struct path *path)
@@ -712,7 +713,17 @@ static bool update_mx(struct path_check *check, const struct mx_status *mx)
 		return false;
 	check->mx = record;
 	check->has_mx = true;
+	check->mx_works_since_ms = 0;
 	return true;
+}
+
+static void update_mx_works(struct path_check *check, const struct path *path)
+{
+	if (!mx_points_to_us(path) || check->state == EVIDENCE_BROKEN)
+		check->mx_works_since_ms = 0;
+	else if (check->mx_works_since_ms == 0 &&
+	         check->stages[STAGE_REACHABILITY].state == EVIDENCE_VERIFIED)
+		check->mx_works_since_ms = max_ms(path->ctx->now.mono_ms, 1);
 }
 
 /* Returns true if every pool name server returns our relays and nothing else prevents switching the MX. */
@@ -804,6 +815,7 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 			checks->generation++;
 		if (update_mx(check, path.mx))
 			mx_has_changed = true;
+		update_mx_works(check, &path);
 	}
 	if (mx_has_changed)
 		send_refresh(ctx, &path);

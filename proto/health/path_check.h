@@ -20,12 +20,13 @@ struct path_check {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum evidence_state state;
 	struct evidence stages[STAGES];
-	struct finding diagnosis; /* FINDING_NONE if all stages are verified */
-	int64_t changed_ms;       /* when `state` last changed (monotonic); 0 if unchecked */
-	struct mx_record mx;      /* last value seen, for change detection */
-	bool has_mx;              /* a lookup has succeeded, and `mx` is set */
-	bool is_static;           /* `mx` is a static MX (static_mx.h) */
-	bool is_pool_ready;       /* our name in the first pool can now replace the static MX */
+	struct finding diagnosis;  /* FINDING_NONE if all stages are verified */
+	int64_t changed_ms;        /* when `state` last changed (monotonic); 0 if unchecked */
+	int64_t mx_works_since_ms; /* when `mx` was first seen to work (monotonic); 0 if it does not */
+	struct mx_record mx;       /* last value seen, for change detection */
+	bool has_mx;               /* a lookup has succeeded, and `mx` is set */
+	bool is_static;            /* `mx` is a static MX (static_mx.h) */
+	bool is_pool_ready;        /* our name in the first pool can now replace the static MX */
 };
 
 /* Zero-initialize before use. */

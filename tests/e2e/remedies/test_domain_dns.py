@@ -164,7 +164,8 @@ def test_unverifiable_third_party_mx_hosts(community, zone):
     finding = check(community, "luz", WARNING, "mx_host_untested")
     assert finding["failure"] == "connection-refused" and "public_address" not in finding["remedy"]
 
-    # The router of a home behind NAT looks the same.
+    # The router of a home behind NAT looks the same. It matters only if senders don't prefer the relays.
+    community.set_zone(LUZ, f"{zone}@ MX 10 ns.example.\n")
     address = community["luz"].sh("meshctl config get public_address 2>/dev/null").strip()
     community.configure("luz", "public_address", None)
     wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))
