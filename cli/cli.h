@@ -10,7 +10,7 @@
 #include "cli/output.h"
 #include "store/config/config_files.h"
 
-enum { COMMAND_OPTIONS_MAX = 4 };
+enum { COMMAND_OPTIONS_MAX = 5 };
 
 struct cli {
 	/*
@@ -83,6 +83,7 @@ enum exit_status command_check(struct cli *cli);
 enum exit_status command_doctor(struct cli *cli);
 enum exit_status command_why(struct cli *cli);
 enum exit_status command_members(struct cli *cli);
+enum exit_status command_dns(struct cli *cli);
 enum exit_status command_dnssec(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
@@ -130,7 +131,6 @@ enum exit_status command_service_stop(struct cli *cli);
 enum exit_status command_service_log(struct cli *cli);
 enum exit_status command_drain(struct cli *cli);
 enum exit_status command_leave(struct cli *cli);
-enum exit_status command_spf_line(struct cli *cli);
 enum exit_status command_alert(struct cli *cli);
 enum exit_status command_quarantine_notice(struct cli *cli);
 enum exit_status command_outage_notice(struct cli *cli);

@@ -38,6 +38,18 @@ const struct command command_table[] = {
 		.examples = {"members", "members ana"},
 	},
 	{
+		.name = "dns", .run = command_dns, .group = GROUP_INSPECT,
+		.synopsis = N_("[EXIT...]"), .max_arguments = EXITS_MAX,
+		.summary = N_("list the DNS records that you need, and their state"),
+		.details = N_("Asks your name servers directly, so changes show up at once. To see the SPF "
+			"record for exits that you don't use yet, name them."),
+		.options = {
+			{"--zone", NULL, N_("print the records in zone file format")},
+			{"--dane", NULL, N_("also list the TLSA records that would enable DANE")},
+		},
+		.examples = {"dns", "dns --zone", "dns --dane"},
+	},
+	{
 		.name = "dnssec", .run = command_dnssec, .group = GROUP_INSPECT,
 		.summary = N_("check the pool's DNSSEC and print DS records when ready"),
 		.details = N_("Also walks you through adding or removing a publisher."),
@@ -193,6 +205,7 @@ const struct command command_table[] = {
 			{"--print", NULL, N_("print the shell script that would make the changes")},
 			{"--server", N_("NAME"), N_("with outbound: print the settings for this mail "
 			"server")},
+			{"--force", NULL, N_("with mx-key: switch now, even if mail is deferred")},
 		},
 		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
 			"setup exit 500", "setup outbound --server mailcow ana rosa"},
@@ -400,10 +413,6 @@ const struct command command_table[] = {
 		.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN,
 		.options = {{"--if-changed", NULL,
 			N_("do nothing unless a file has changed, or 15 minutes have passed")}},
-	},
-	{
-		.name = "spf-line", .run = command_spf_line, .group = GROUP_HIDDEN, .needs_no_net = true,
-		.synopsis = "DOMAIN RECORD", .min_arguments = 2, .max_arguments = 2,
 	},
 	{.name = "vpn-monitor", .run = command_vpn_monitor, .group = GROUP_HIDDEN},
 	{

@@ -437,6 +437,13 @@ const struct queue_query *core_view_queue_query(const struct core *core, uint32_
 	return queue_queries_get(&core->queries, id);
 }
 
+struct dns_records core_view_dns_records(const struct core *core, const struct dns_options *options)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	return dns_records_list(&core->ctx, &inputs, &core->path_checks, options);
+}
+
 struct outbound_view core_view_outbound(const struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);

@@ -10,6 +10,7 @@
 
 #include "proto/core.h"
 #include "proto/health/check_round.h"
+#include "proto/health/dns_records.h"
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/outbound.h"
 #include "proto/health/relay_health.h"
@@ -159,6 +160,9 @@ unsigned core_view_claims(const struct core *core, const char *domain, struct cl
 
 /* Returns the MX of a local or relayed domain. All fields are empty if it is not monitored. */
 struct mx_view core_view_mx(const struct core *core, const char *domain);
+
+/* Lists the DNS records that this member needs. The caller frees them with dns_records_fini(). */
+struct dns_records core_view_dns_records(const struct core *core, const struct dns_options *options);
 
 /* These return the state of outbound mail and of a local domain's SPF record, respectively. */
 struct outbound_view core_view_outbound(const struct core *core);

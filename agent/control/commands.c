@@ -5,6 +5,7 @@
 
 #include "agent/agent.h"
 #include "agent/control/json.h"
+#include "agent/control/json_dns.h"
 #include "agent/control/json_dnssec.h"
 #include "agent/control/json_friend_removal.h"
 #include "agent/control/json_outage.h"
@@ -12,7 +13,7 @@
 #include "proto/util/alloc.h"
 #include "store/lines.h"
 
-enum { ARGUMENTS_MAX = 8 };
+enum { ARGUMENTS_MAX = 1 + EXITS_MAX };
 
 /* A parsed request. The strings are borrowed from its JSON; absent arguments are NULL. */
 struct call {
@@ -49,7 +50,7 @@ static json_t *run_status(struct agent *agent, const struct call *call)
 	json_object_set_new(status, "waiting", json_queued_mail(agent->core));
 	json_object_set_new(status, "kept", json_delivered_backlog(agent->core));
 	json_add_outbound(status, agent->core);
-	return success(status);
+	return success(json_add_dns_records(status, agent->core, NULL));
 }
 
 static json_t *run_why(struct agent *agent, const struct call *call)
@@ -57,6 +58,8 @@ static json_t *run_why(struct agent *agent, const struct call *call)
 	struct instance instance = fresh_instance(agent, call);
 	json_t *result = json_why(&instance, call->arguments[0]);
 
+	if (json_object_get(result, "own") != NULL)
+		json_add_dns_records(result, agent->core, NULL);
 	return result != NULL ? success(result) : failure("unknown_domain");
 }
 
@@ -66,10 +69,28 @@ static json_t *run_check(struct agent *agent, const struct call *call)
 	return run_status(agent, call);
 }
 
+/* The arguments are "dane" or "", then the names of exits. */
+static json_t *run_dns(struct agent *agent, const struct call *call)
+{
+	struct dns_options options = {.wants_dane = strcmp(call->arguments[0], "dane") == 0};
+	struct node_view node = core_view_node(fresh_instance(agent, call).core);
+
+	for (unsigned i = 1; i <= EXITS_MAX && call->arguments[i] != NULL; i++) {
+		const struct friend *friend = settings_friend_named(node.settings, call->arguments[i]);
+
+		if (friend == NULL)
+			return failure("bad_arguments");
+		options.exits[options.exit_count++] = friend->key;
+	}
+	return success(
+	        json_add_dns_records(json_pack("{s:b}", "is_pending", node.check_round->is_pending[TEST_DNS]),
+	                agent->core, &options));
+}
+
 static json_t *run_dnssec(struct agent *agent, const struct call *call)
 {
 	core_tick(agent->core, call->now); /* updates the core's time, from which waits are computed */
-	return success(json_dnssec(agent->core));
+	return success(json_add_dns_records(json_dnssec(agent->core), agent->core, NULL));
 }
 
 static json_t *run_check_dnssec(struct agent *agent, const struct call *call)
@@ -197,6 +218,7 @@ static const struct command {
         {"status", 0, 0, run_status},
         {"why", 1, 1, run_why},
         {"check", 0, 0, run_check},
+        {"dns", 1, 1 + EXITS_MAX, run_dns},
         {"dnssec", 0, 0, run_dnssec},
         {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},

@@ -12,7 +12,6 @@
 #include "cli/render/alert.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
-#include "cli/render/outbound.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
@@ -149,16 +148,6 @@ enum exit_status command_quarantine_notice(struct cli *cli)
 	if (newest != NULL)
 		json_object_set_new(view, "quarantine_newest", newest);
 	return query_print(cli, render_quarantine_notice, view);
-}
-
-/* Prints an SPF record as a line of a zone file, for `meshctl setup outbound`. */
-enum exit_status command_spf_line(struct cli *cli)
-{
-	json_t *line = spf_zone_line_new(cli->argv[0], cli->argv[1]);
-
-	print("%s\n", json_string_value(line));
-	json_decref(line);
-	return EXIT_OK;
 }
 
 /*

@@ -9,7 +9,7 @@
 
 static const char dane_caveat[] =
         N_("Caution: this machine cannot validate DNSSEC for {domain}. If the domain uses DANE, the new MX "
-           "record would disable it, so wait until you have a pool with a DS record.");
+           "record would disable it, so fix validation first.");
 
 static const char proxied_remedy[] =
         N_("In the DNS settings for {domain}, find the MX host with preference {preference} and switch its A "
@@ -601,24 +601,21 @@ const struct message_template diagnosis_templates[] = {
                            "will stop doing so once you add one."),
                 .caveat = dane_caveat,
                 .remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                             "{records}{own_mx}  {domain}. MX 50 {mx}.\n"
-                             "Then check again:\n"
+                             "{records}Then check again:\n"
                              "  meshctl check"),
         },
         {
                 .code = "mx_elsewhere",
                 .headline = N_("the MX record for {domain} does not point to your relays yet"),
                 .text = N_("The current record is MX {preference} {host}. You need another one for your "
-                           "relays. Keep the old record only if senders can reach that host on port 25."),
+                           "relays. Keep the old record for now, even if that host is unreachable."),
                 .caveat = dane_caveat,
                 .remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                             "{records}  {domain}. MX {backup} {mx}.\n"
-                             "Then check again:\n"
+                             "{records}Then check again:\n"
                              "  meshctl check"),
-                .removal_remedy = N_("In the DNS zone for {domain}, delete this record:\n"
+                .removal_remedy = N_("Add the following to the DNS zone for {domain}:\n"
+                                     "{records}Delete this record:\n"
                                      "  MX {preference} {host}\n"
-                                     "Add the following in its place:\n"
-                                     "{records}  {domain}. MX {backup} {mx}.\n"
                                      "Then check again:\n"
                                      "  meshctl check"),
         },
@@ -647,8 +644,7 @@ const struct message_template diagnosis_templates[] = {
                            "is a typo, mail sent there is deferred and bounces after a few days. If it is "
                            "your old server's name, whoever has that server can receive your mail."),
                 .remedy = N_("In the DNS zone for {domain}, replace that record with:\n"
-                             "{records}  {domain}. MX {preference} {mx}.\n"
-                             "Then check again:\n"
+                             "{records}Then check again:\n"
                              "  meshctl check"),
         },
         {
@@ -688,8 +684,9 @@ const struct message_template diagnosis_templates[] = {
                            "or bounce your mail. If one of your relays has moved there, leave DNS as it is "
                            "and paste the relay's new key line into:\n"
                            "  meshctl friend add"),
-                .remedy = N_("To correct DNS, replace all address records for {host} with:\n"
-                             "{records}Then check again:\n"
+                .remedy = N_("{if pins}First add these TLSA records:\n"
+                             "{pins}To correct DNS, replace all address records for {host} with:\n"
+                             "{addresses}Then check again:\n"
                              "  meshctl check"),
         },
         {
@@ -727,15 +724,23 @@ const struct message_template diagnosis_templates[] = {
                            "address changes, someone else may receive your mail."),
         },
         {
-                .code = "pool_not_configured",
-                .headline = N_("{domain} needs a pool"),
-                .text = N_("{domain} is protected by DANE, and an MX host without TLSA records would remove "
-                           "that protection. Relays have TLSA records only in a pool, a signed DNS zone that "
-                           "two members publish."),
-                .impact = N_("For now, your mail arrives as before."),
-                .remedy = N_("Agree with your friends on a name for the pool, such as mx.libre.example, then "
-                             "run:\n"
-                             "  meshctl config set pool NAME"),
+                .code = "tlsa_mismatch",
+                .headline = N_("the TLSA records for {domain} do not match your relays"),
+                .text = N_("Your MX host {host} has TLSA records, but none of them matches the key of a "
+                           "relay that it points to."),
+                .impact = N_("Senders that check DANE are deferring your mail, unless they can reach another "
+                             "MX host. It will bounce after a few days."),
+                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
+                             "{pins}Then check again:\n"
+                             "  meshctl check"),
+        },
+        {
+                .code = "tlsa_mismatch",
+                .detail = "relay",
+                .headline = N_("{domain} has no TLSA record for {member}"),
+                .text = N_("None of the TLSA records for your MX host {host} matches the key of your relay "
+                           "{member}."),
+                .impact = N_("Senders that check DANE can use only your other relays."),
         },
         {
                 .code = "mx_would_lose_dane",
@@ -817,7 +822,8 @@ const struct message_template diagnosis_templates[] = {
                            "their own public address."),
                 .quote = N_("The test failed with:"),
                 .remedy = N_("{if no_detail}Check from another network whether {host} responds on port 25.\n"
-                             "{if no_detail}If senders cannot reach it either, delete this record:\n"
+                             "{if no_detail}If senders cannot reach it either, wait until \"meshctl dns\" "
+                             "marks it for removal, then delete this record:\n"
                              "{if no_detail}  MX {preference} {host}\n"
                              "{if no_address}If {host} is this server behind a router, and senders can reach "
                              "it, run:\n"

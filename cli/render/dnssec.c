@@ -4,10 +4,12 @@
  */
 #include "cli/render/dnssec.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/i18n.h"
 #include "cli/render/age.h"
+#include "cli/render/dns.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/render.h"
 
@@ -87,9 +89,8 @@ static void print_server(FILE *out, const json_t *server)
 		fprintf(out, "%s\n", code_text_get(copy_verdict_texts, field_text(server, "verdict")));
 }
 
-static void print_step(FILE *out, const json_t *pool)
+static void print_step(FILE *out, const json_t *pool, const json_t *records)
 {
-	const json_t *records = json_object_get(pool, "records");
 	const char *name = field_text(pool, "pool"), *dot = strchr(name, '.');
 	long long wait_s = field_integer(pool, "wait_s");
 	const char *text = code_text_get(step_texts, field_text(pool, "step"));
@@ -103,8 +104,13 @@ static void print_step(FILE *out, const json_t *pool)
 	for (size_t i = 0; i < json_array_size(records); i++) {
 		const json_t *record = json_array_get(records, i);
 
-		fprintf(out, "  %s. DS %s ; %s\n", name, field_text(record, "ds"),
-		        publisher_label(record).text);
+		if (dns_matches(record, (struct dns_filter){.name = name, .type = "DS"}) &&
+		        dns_needs_action(record)) {
+			char *line = dns_line_new(record);
+
+			fprintf(out, "  %s ; %s\n", line, publisher_label(record).text);
+			free(line);
+		}
 	}
 }
 
@@ -130,7 +136,6 @@ static void print_pool(FILE *out, const json_t *pool)
 	for (size_t i = 0; i < json_array_size(servers); i++)
 		print_server(out, json_array_get(servers, i));
 	fputc('\n', out);
-	print_step(out, pool);
 }
 
 void render_dnssec(FILE *out, const json_t *view)
@@ -142,5 +147,6 @@ void render_dnssec(FILE *out, const json_t *view)
 	for (size_t i = 0; i < json_array_size(pools); i++) {
 		fputs(i > 0 ? "\n" : "", out);
 		print_pool(out, json_array_get(pools, i));
+		print_step(out, json_array_get(pools, i), json_object_get(view, "dns_records"));
 	}
 }

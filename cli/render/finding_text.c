@@ -8,10 +8,10 @@
 #include "cli/output.h"
 #include "cli/render/age.h"
 #include "cli/render/config_error.h"
+#include "cli/render/dns.h"
 #include "cli/render/dnssec.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
-#include "cli/render/outbound.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
@@ -134,41 +134,25 @@ const json_t *finding_cause(const json_t *view, const json_t *finding)
 	return NULL;
 }
 
-/* Returns the A records that the static MX `host` should have, one indented line each. */
-static json_t *address_records_new(const json_t *view, const char *host)
+/* Sets the placeholders that stand for DNS records. */
+static void set_record_values(json_t *values, const json_t *view, const json_t *finding)
 {
-	const json_t *addresses = json_object_get(view, "mx_addresses");
-	json_t *lines = json_string("");
+	const char *zone = field_text(finding, "domain"), *host = field_text(finding, "host");
+	const struct {
+		const char *name;
+		struct dns_filter filter;
+	} selections[] = {
+	        {"records", {zone, .purpose = "inbound", .state = "ok missing"}},
+	        {"addresses", {zone, host, .type = "A", .state = "ok missing"}},
+	        {"pins", {zone, .type = "TLSA", .state = "missing"}},
+	        {"spf", {zone, .purpose = "spf", .state = "missing change"}},
+	};
 
-	for (size_t i = 0; i < json_array_size(addresses); i++) {
-		const char *address = json_string_value(json_array_get(addresses, i));
-		json_t *longer = json_sprintf("%s  %s. A %s\n", json_string_value(lines), host,
-		        command_word(address != NULL ? address : ""));
-
-		json_decref(lines);
-		lines = longer;
-	}
-	return lines;
+	for (size_t i = 0; i < ARRAY_COUNT(selections); i++)
+		json_object_set_new(values, selections[i].name, dns_lines_new(view, selections[i].filter));
+	json_object_set_new(values, "if pins", json_boolean(!field_equals(values, "pins", "")));
+	json_object_set_new(values, "if spf", json_boolean(!field_equals(values, "spf", "")));
 }
-
-/* Sets {mx} and {records}. Without a pool, our MX host is a name under the domain itself. */
-static void set_mx_values(json_t *values, const json_t *view, const json_t *finding)
-{
-	bool has_pool = json_object_get(view, "mx") != NULL;
-
-	if (has_pool)
-		set_text(values, "mx", field_word(view, "mx"));
-	else
-		json_object_set_new(values, "mx",
-		        json_sprintf("%s.%s", field_word(view, "mx_label"), field_word(finding, "domain")));
-	if (field_equals(finding, "code", "mx_addresses_wrong"))
-		json_object_set_new(
-		        values, "records", address_records_new(view, field_word(finding, "host")));
-	else if (!has_pool)
-		json_object_set_new(values, "records", address_records_new(view, field_text(values, "mx")));
-}
-
-enum { BACKUP_PREFERENCE = 50, PREFERENCE_STEP = 10 };
 
 /* Returns the MX TTL for a local domain, from a `status` or `why` response. */
 static long long mx_ttl_s(const json_t *view, const char *domain)
@@ -176,22 +160,6 @@ static long long mx_ttl_s(const json_t *view, const char *domain)
 	const json_t *entry = find_by_field(json_object_get(view, "domains"), "domain", domain);
 
 	return field_integer(entry != NULL ? entry : field_object(view, "own"), "mx_ttl_s");
-}
-
-/* Sets {own_mx}, {backup} and {ttl}. */
-static void set_old_mx_values(json_t *values, const json_t *view, const json_t *finding)
-{
-	const char *domain = field_word(finding, "domain");
-	long long preference = field_integer(finding, "preference"), backup = BACKUP_PREFERENCE;
-
-	if (field_equals(finding, "host", domain))
-		json_object_set_new(
-		        values, "own_mx", json_sprintf("  %s. MX %lld %s.\n", domain, preference, domain));
-	if (preference >= backup)
-		backup =
-		        preference < UINT16_MAX - PREFERENCE_STEP ? preference + PREFERENCE_STEP : UINT16_MAX;
-	json_object_set_new(values, "backup", json_sprintf("%lld", backup));
-	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
 }
 
 /* Sets {home_host} and {home}, which is "HOST PORT" optionally followed by "container". */
@@ -238,7 +206,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
 {
-	static const char *const from_view[] = {"name", "vpn_address", "public_address"};
+	static const char *const from_view[] = {"name", "mx", "vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_word(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
 	const char *domain = field_text(finding, "domain");
@@ -251,14 +219,13 @@ static json_t *placeholder_values(
 	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
 		set_text(values, from_finding[i], field_word(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
-	set_mx_values(values, view, finding);
-	set_old_mx_values(values, view, finding);
+	set_record_values(values, view, finding);
 	set_home_value(values, view);
 	set_conditions(values, view, finding);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
-	json_object_set_new(values, "spf", spf_zone_line_new(domain, outbound_wanted_spf(view, domain)));
+	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
 	set_text(values, "pool", pool);
 	set_text(values, "parent", command_word(dot != NULL ? dot + 1 : ""));
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);

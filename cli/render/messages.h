@@ -12,11 +12,9 @@
  *   {messages} {recipients} {connections} {days}       {count} with its unit, such as "1 message"
  *   {queueing}     a sentence about how long the relays will queue our mail
  *   {pool}         the pool zone; {parent} is the zone that delegates it
- *   {records}      lines with the A records for a static MX; empty if the MX is in a pool
- *   {own_mx}       a line with an MX record for the domain itself, if it resolves to our server
- *   {backup}       an MX preference that ranks our relays after {host}
+ *   {records}      lines from the list of DNS records (dns.h): those needed for the domain's inbound mail
+ *   {addresses} {pins} {spf}   likewise: the A records for {host}, missing TLSA records, a new SPF record
  *   {ttl}          the TTL of the domain's MX records
- *   {spf}          the SPF record that covers the domain's exits, in zone file syntax
  *   {detail}       the finding's detail code, in words
  *   {since}        the finding's age, such as "5min ago"
  *   {expired}      when a signature or message expires, in local time; {time} is the current time
@@ -34,6 +32,7 @@
  *   shared_vpn     a friend may be able to cut our links: any VPN but the managed WireGuard
  *   wireguard      the managed VPN is WireGuard
  *   known_mta      the mail server is Postfix or Exim
+ *   pins           {pins} is not empty; likewise spf
  *   smarthost      outbound mail is set up
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address

@@ -13,7 +13,6 @@
 enum {
 	TITLE_INDENT = 2,
 	LINE_INDENT = 4,
-	TXT_STRING_MAX = 255, /* RFC 1035 3.3 */
 };
 
 /* Appends a paragraph and returns a new reference to its lines. Steals the reference to `title`. */
@@ -212,36 +211,6 @@ static void add_spf(json_t *paragraphs, const json_t *records)
 		add_sentence(lines, _("All of your domains list all of your exits."));
 	json_decref(problems);
 	json_decref(lines);
-}
-
-json_t *spf_zone_line_new(const char *domain, const char *wanted)
-{
-	char *text = NULL;
-	size_t length = 0;
-	FILE *out = open_memstream(&text, &length);
-	json_t *line;
-
-	MEMORY(out != NULL);
-	fprintf(out, "%s. TXT \"", command_word(domain));
-	for (size_t i = 0; wanted[i] != '\0'; i++) {
-		bool is_plain = wanted[i] >= ' ' && wanted[i] <= '~' && strchr("\"\\$`!;", wanted[i]) == NULL;
-
-		if (i > 0 && i % TXT_STRING_MAX == 0)
-			fputs("\" \"", out);
-		fputc(is_plain ? wanted[i] : '?', out);
-	}
-	fputc('"', out);
-	MEMORY(fclose(out) == 0);
-	line = json_string(text);
-	free(text);
-	return line;
-}
-
-const char *outbound_wanted_spf(const json_t *view, const char *domain)
-{
-	const json_t *records = json_object_get(field_object(view, "outbound"), "spf");
-
-	return field_text(find_by_field(records, "domain", domain), "wanted");
 }
 
 /* --- The whole section --- */

@@ -5,6 +5,7 @@
  */
 #include "cli/facts.h"
 #include "cli/i18n.h"
+#include "cli/render/dns.h"
 #include "cli/render/exit.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
@@ -172,7 +173,9 @@ static void print_affected_domains(FILE *out, const json_t *view, const json_t *
 		fputc('\n', out);
 	}
 	if (is_about_mx && json_array_size(affected) > 1)
-		print_indented(out, indent, _("Each domain needs its own MX record."));
+		print_indented(out, indent,
+		        _("To see the records for all of them, run:\n"
+		          "  meshctl dns"));
 	if (!is_about_mx && needs_mx_change(json_array_get(affected, 0)))
 		print_indented(out, indent,
 		        _("Changing your MX record is the last step. This screen will show you how."));
@@ -262,14 +265,15 @@ static void print_pool_migration(FILE *out, const json_t *view)
 
 		if (mx == NULL || field_equals(domain, "state", "broken"))
 			continue;
+		json_t *line = dns_lines_new(view,
+		        (struct dns_filter){field_text(domain, "domain"), .type = "MX", .state = "change"});
+
 		if (field_flag(mx, "is_pool_ready"))
 			fprintf(out,
 			        _("\nThe pool %s is ready.\n"
 			          "Replace the MX record that points to %s with:\n"
-			          "  %s. MX %lld %s.\n"
-			          "Keep the old name's A records for two more days.\n"),
-			        pool, field_word(mx, "host"), field_word(domain, "domain"),
-			        field_integer(mx, "preference"), field_word(view, "mx"));
+			          "%sKeep the old name's A records for two more days.\n"),
+			        pool, field_word(mx, "host"), json_string_value(line));
 		else
 			fprintf(out,
 			        _("\nThe pool %s is not ready yet for %s.\n"
@@ -278,6 +282,7 @@ static void print_pool_migration(FILE *out, const json_t *view)
 			          "To publish it, run this on both:\n"
 			          "  {remote}meshctl setup publisher\n"),
 			        pool, field_word(domain, "domain"));
+		json_decref(line);
 	}
 }
 

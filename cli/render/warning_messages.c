@@ -224,8 +224,9 @@ const struct message_template warning_templates[] = {
                 .headline = N_("SPF for {domain} is missing an exit"),
                 .text = N_("The SPF record for {domain} does not include your exit {member} ({address}). "
                            "Your mail may be rejected or marked as spam."),
-                .remedy = N_("Publish this as the domain's only SPF record:\n"
-                             "  {spf}"),
+                .remedy = N_("{if spf}Publish this as the domain's only SPF record:\n"
+                             "{spf}To check your records, run:\n"
+                             "  meshctl dns"),
         },
         {
                 .code = "spf_lists_former_exit",
@@ -652,9 +653,10 @@ const struct message_template warning_templates[] = {
                 .headline = N_("an MX host for {domain} has no TLSA record"),
                 .text = N_("{host}, an MX host for {domain}, has no TLSA record that senders can validate. "
                            "An attacker could impersonate that host, so DANE does not protect the domain."),
-                .remedy = N_("If that host is in the pool, run:\n"
+                .remedy = N_("{if pins}Add the following to the DNS zone for {domain}:\n"
+                             "{pins}If that host is in a pool, run:\n"
                              "  meshctl dnssec\n"
-                             "If not, publish a TLSA record at _25._tcp.{host} in a signed zone."),
+                             "Any other host needs a TLSA record at _25._tcp.{host} in a signed zone."),
         },
         {
                 .code = "no_path_to_publishers",

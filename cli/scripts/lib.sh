@@ -139,6 +139,17 @@ mx_of() {
 	printf '{"domains": ["%s"]}' "$1" | meshd_job mx-lookup | jq -c '.answers[0]'
 }
 
+# dns_records [EXIT...]: prints the records of `meshctl dns`, one JSON object per line.
+dns_records() {
+	dns_answer=$(LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" --json dns "$@") &&
+		printf %s "$dns_answer" | jq -c '.dns_records[]'
+}
+
+# record_lines CONDITION <RECORDS: prints the records that meet a jq condition, indented, as in a zone file.
+record_lines() {
+	jq -r "select($1)"' | "  " + .line'
+}
+
 # delegation_of POOL: prints the delegation job's result. The answer is in .pools[0].
 delegation_of() {
 	printf '{"pools": [{"pool": "%s"}]}' "$1" | meshd_job delegation

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/web/page_community.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 #include "cli/i18n.h"
-#include "cli/render/finding_text.h"
+#include "cli/render/dns.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
@@ -114,56 +114,32 @@ void page_write_friends(FILE *out, const json_t *answers)
 
 /* --- DNS --- */
 
-/* Returns the state of the domain's "mx" stage, or "". */
-static const char *mx_state(const json_t *domain)
+static void write_record(FILE *out, const json_t *record)
 {
-	const json_t *stages = json_object_get(domain, "stages");
+	char *name = dns_name_new(record), *value = dns_value_new(record);
+	const char *tone = dns_needs_action(record) ? TONE_UNSURE : TONE_PLAIN;
 
-	return field_text(find_by_field(stages, "stage", "mx"), "state");
+	html(out, "<tr><td><span class='state %s'>%s</span></td>",
+	        field_equals(record, "state", "ok") ? TONE_GOOD : tone, dns_state_text(record));
+	html(out, "<td><code>%s</code></td><td>%s</td><td><code>%s</code></td></tr>\n", name,
+	        field_word(record, "type"), value);
+	free(name);
+	free(value);
 }
 
-/* Writes the expected A records for the static MX host `mx`, which may be NULL. */
-static void write_addresses(FILE *out, const json_t *status, const json_t *mx)
+static void write_records(FILE *out, const json_t *table)
 {
-	const json_t *addresses = json_object_get(status, "mx_addresses");
+	const json_t *each;
+	size_t i;
 
-	for (size_t i = 0; mx != NULL && i < json_array_size(addresses); i++) {
-		const char *address = json_string_value(json_array_get(addresses, i));
-
-		html(out, "%s. A %s\n", field_text(mx, "host"), address != NULL ? address : "");
-	}
-}
-
-/*
- * Writes a domain's current MX record or the required change. Changes are suggested only through the
- * diagnosis, which meshd withholds while changing the record would lose mail or weaken its protection.
- */
-static void write_records(FILE *out, const json_t *status, const json_t *domain)
-{
-	const json_t *record = field_object(domain, "mx_record"),
-	             *diagnosis = field_object(domain, "diagnosis");
-	const char *name = field_text(domain, "domain"), *tone = state_tone(mx_state(domain));
-
-	html(out, "<div class='records'><b>%s</b><span class='state %s'>", name, tone);
-	if (strcmp(tone, TONE_GOOD) == 0)
-		html(out, "%s</span>", _("OK"));
-	else
-		html(out, "%s</span>",
-		        strcmp(tone, TONE_BAD) == 0 ? _("needs updating") : evidence_word("untested"));
-	if (field_equals(diagnosis, "stage", "mx") && field_flag(diagnosis, "needs_action")) {
-		struct finding_text text = finding_text_new(status, diagnosis);
-
-		html(out, "<p>%s %s</p><pre>%s</pre>", text.text, text.impact, text.remedy);
-		finding_text_free(&text);
-	} else if (strcmp(tone, TONE_BAD) == 0) {
-		html(out, "<p>%s</p>",
-		        _("Changing your MX record is the last step. This page will show you how."));
-	} else if (record != NULL) {
-		html(out, "<pre>");
-		write_addresses(out, status, field_object(domain, "static_mx"));
-		html(out, "%s. MX %lld %s.</pre>", name, field_integer(record, "preference"),
-		        field_text(record, "host"));
-	}
+	html(out, "<div class='records'><p>%s</p><table>\n", field_text(table, "heading"));
+	html(out, "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th></tr>\n", _("State"), _("Name"), _("Type"),
+	        _("Value"));
+	json_array_foreach(json_object_get(table, "rows"), i, each)
+		write_record(out, each);
+	html(out, "</table>");
+	json_array_foreach(json_object_get(table, "notes"), i, each)
+		html(out, "<p>%s</p>", json_string_value(each));
 	html(out, "</div>\n");
 }
 
@@ -192,15 +168,17 @@ static void write_listings(FILE *out, const json_t *status)
 
 void page_write_dns(FILE *out, const json_t *status)
 {
-	const json_t *domains = json_object_get(status, "domains");
 	bool is_publishing = field_flag(status, "is_publishing");
+	json_t *tables;
 
-	if (json_array_size(domains) == 0 && !is_publishing)
+	if (json_array_size(json_object_get(status, "dns_records")) == 0 && !is_publishing)
 		return;
+	tables = dns_tables_new(status);
 	html(out, "<section id='dns'><h2>%s</h2>\n", _("DNS records"));
-	for (size_t i = 0; i < json_array_size(domains); i++)
-		write_records(out, status, json_array_get(domains, i));
+	for (size_t i = 0; i < json_array_size(tables); i++)
+		write_records(out, json_array_get(tables, i));
 	if (is_publishing)
 		write_listings(out, status);
 	html(out, "</section>\n");
+	json_decref(tables);
 }

@@ -172,6 +172,23 @@ static bool has_settled_ds(const struct context *ctx, const struct health_inputs
 	return false;
 }
 
+/* Returns an MX host without TLSA records, or NULL. The audit sees new records before our resolver does. */
+static const struct dane_host *find_unprotected_host(
+        const struct health_inputs *inputs, const struct dane_answer *answer)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, answer->domain);
+
+	for (unsigned i = 0; i < answer->host_count; i++) {
+		const struct dane_host *host = &answer->hosts[i];
+		const struct audited_host *audited =
+		        entry != NULL ? audit_find_host(&entry->audit, host->name) : NULL;
+
+		if (!host->has_tlsa && (audited == NULL || audited->tlsa.status == TLSA_NONE))
+			return host;
+	}
+	return NULL;
+}
+
 /*
  * Warns if an MX host of a local domain lacks TLSA records, but only if the operator can expect DANE: another
  * MX host has TLSA records, or the pool is signed.
@@ -180,7 +197,7 @@ static void check_domain(struct warning_scan *scan, const struct context *ctx,
         const struct health_inputs *inputs, const struct dane_answer *answer)
 {
 	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, answer->domain);
-	const struct dane_host *unprotected = dane_find_host(answer, false);
+	const struct dane_host *unprotected = find_unprotected_host(inputs, answer);
 	struct finding *finding;
 
 	if (unprotected == NULL || mx == NULL || !mx_points_to_member(mx, ctx->key) ||

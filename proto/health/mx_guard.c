@@ -32,10 +32,9 @@ struct finding mx_guard_before_change(
 
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
 		return finding_pending("mx", NULL);
-	if (has_dane(dane) && !pool_is_signed(ctx, inputs))
-		return finding_make(ctx->settings->pool_count > 0 ? FINDING_MX_WOULD_LOSE_DANE
-		                                                  : FINDING_POOL_NOT_CONFIGURED,
-		        NULL, NULL);
+	/* A static MX keeps the protection, because its TLSA records are published first. */
+	if (has_dane(dane) && ctx->settings->pool_count > 0 && !pool_is_signed(ctx, inputs))
+		return plain_finding(FINDING_MX_WOULD_LOSE_DANE);
 	return finding_make(mx->sts == STS_RECORD_PRESENT ? FINDING_MX_STS_POLICY : FINDING_NONE, NULL, NULL);
 }
 

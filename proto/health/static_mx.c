@@ -43,16 +43,14 @@ bool static_mx_awaits_probe(
 	return false;
 }
 
-/* Returns true if we have addresses to suggest. Otherwise, the remedy would leave the MX host with none. */
-static bool can_print_addresses(const struct comparison *comparison)
+bool static_mx_has_advice(const struct context *ctx, const struct health_inputs *inputs,
+        const struct relay_health *serving, unsigned count)
 {
 	bool wants_any = false;
 
-	for (unsigned i = 0; i < comparison->count; i++)
-		wants_any |=
-		        static_mx_should_list(comparison->ctx, comparison->inputs, &comparison->serving[i]);
-	return wants_any &&
-	       !static_mx_awaits_probe(comparison->inputs, comparison->serving, comparison->count);
+	for (unsigned i = 0; i < count; i++)
+		wants_any |= static_mx_should_list(ctx, inputs, &serving[i]);
+	return wants_any && !static_mx_awaits_probe(inputs, serving, count);
 }
 
 static const struct relay_health *relay_at(const struct comparison *comparison, const struct address *address)
@@ -69,6 +67,46 @@ static struct finding wrong_addresses(const char *detail, const struct relay_hea
 	return finding_with_detail(
 	        finding_make(FINDING_MX_ADDRESSES_WRONG, relay != NULL ? relay->relay->key : NULL, NULL),
 	        detail);
+}
+
+/* --- TLSA records --- */
+
+const uint8_t *static_mx_pin(const struct relay_health *relay)
+{
+	const struct mx_pins *pins = &relay->relay->card.mx_pins;
+
+	return pins->count > 0 ? pins->pins[0] : NULL;
+}
+
+/* Returns true if the TLSA records of `host` are known to make senders reject `relay`. */
+static bool lacks_pin(const struct audited_host *host, const struct relay_health *relay)
+{
+	return host->tlsa.status == TLSA_VALIDATED && !host->tlsa.has_others &&
+	       static_mx_pin(relay) != NULL && !tlsa_set_has(&host->tlsa, static_mx_pin(relay));
+}
+
+bool static_mx_awaits_pin(const struct context *ctx, const struct audited_domain *entry,
+        const struct audited_host *host, const struct relay_health *relay)
+{
+	return lacks_pin(host, relay) || ctx->now.mono_ms < entry->pins_cached_until_ms;
+}
+
+/* Diagnoses the TLSA records of a host whose addresses are right. */
+static struct finding diagnose_pins(const struct comparison *comparison, const struct audited_host *host)
+{
+	struct finding finding = plain_finding(FINDING_TLSA_MISMATCH);
+
+	if (host->tlsa.status == TLSA_UNVALIDATED)
+		return finding_pending("mx", &host->reason);
+	for (unsigned i = 0; i < host->address_count; i++) {
+		const struct relay_health *relay = relay_at(comparison, &host->addresses[i]);
+
+		if (relay != NULL && !lacks_pin(host, relay))
+			return plain_finding(FINDING_NONE);
+	}
+	finding.preference = host->preference;
+	finding_set_name(finding.host, host->name);
+	return finding;
 }
 
 /* --- Diagnoses --- */
@@ -143,7 +181,7 @@ static struct finding diagnose_host(
 	const struct member *moved = find_moved_relay(comparison, host);
 
 	if (finding.code == FINDING_NONE)
-		return finding;
+		return diagnose_pins(comparison, host);
 	if (lacks_final_dot(settings, host->name, mx->domain))
 		finding = finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, NULL, NULL),
 		        mx->record_count > 1 ? "backup_missing_dot" : "missing_dot");
@@ -151,7 +189,8 @@ static struct finding diagnose_host(
 		finding = finding_make(FINDING_MX_WRONG_NAME, NULL, NULL);
 	else if (finding.code == FINDING_PENDING)
 		return finding;
-	else if (!can_print_addresses(comparison))
+	else if (!static_mx_has_advice(
+	                 comparison->ctx, comparison->inputs, comparison->serving, comparison->count))
 		return finding_pending("relays", NULL);
 	else if (moved != NULL && host->address_count > 0)
 		return absent_friend_finding(comparison->inputs, moved->key);
@@ -179,19 +218,24 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
 
 /* --- Warnings --- */
 
-static struct finding find_mismatch(const struct comparison *comparison, const struct audited_host *host)
+static struct finding find_mismatch(const struct comparison *comparison, const struct audited_domain *entry,
+        const struct audited_host *host)
 {
 	for (unsigned i = 0; i < comparison->count; i++) {
 		const struct relay_health *relay = &comparison->serving[i];
 		const struct address *address = &relay->relay->public[FAMILY_IPV4];
 		bool is_listed = audited_host_has(host, address);
+		bool is_missing = !is_listed && relay->is_connected &&
+		                  static_mx_should_list(comparison->ctx, comparison->inputs, relay);
 		struct finding finding;
 
 		if (is_listed && !static_mx_is_eligible(relay))
 			finding = wrong_addresses(
 			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
-		else if (!is_listed && relay->is_connected &&
-		         static_mx_should_list(comparison->ctx, comparison->inputs, relay))
+		else if ((is_listed || is_missing) && lacks_pin(host, relay))
+			finding = finding_with_detail(
+			        finding_make(FINDING_TLSA_MISMATCH, relay->relay->key, NULL), "relay");
+		else if (is_missing && !static_mx_awaits_pin(comparison->ctx, entry, host, relay))
 			finding = wrong_addresses("missing", relay);
 		else
 			continue;
@@ -208,6 +252,8 @@ void static_mx_warnings_add(struct warning_scan *scan)
 	const struct comparison comparison = {
 	        scan->ctx, scan->inputs, serving, relay_health_list(scan->ctx, scan->inputs, serving)};
 
+	if (!static_mx_has_advice(scan->ctx, scan->inputs, serving, comparison.count))
+		return;
 	for (unsigned i = 0; i < auditor->count; i++) {
 		const struct domain_audit *audit = &auditor->list[i].audit;
 
@@ -215,9 +261,9 @@ void static_mx_warnings_add(struct warning_scan *scan)
 			const struct audited_host *host = &audit->hosts[k];
 			struct finding finding;
 
-			if (host->status != MX_HOST_STATIC || !can_print_addresses(&comparison))
+			if (host->status != MX_HOST_STATIC)
 				continue;
-			finding = find_mismatch(&comparison, host);
+			finding = find_mismatch(&comparison, &auditor->list[i], host);
 			finding.preference = host->preference;
 			finding_set_name(finding.host, host->name);
 			finding_set_name(finding.domain, auditor->list[i].domain);

@@ -29,11 +29,29 @@ bool static_mx_awaits_probe(
         const struct health_inputs *inputs, const struct relay_health *serving, unsigned count);
 
 /*
+ * Returns the pin that a TLSA record needs for `relay`, or NULL if it has no key. Later pins in its card may
+ * belong to a certificate whose key changes on renewal.
+ */
+const uint8_t *static_mx_pin(const struct relay_health *relay);
+
+/*
+ * Returns true if `relay` must not be added to `host` yet, because the TLSA records lack its pin, or did so
+ * less than one TTL ago.
+ */
+bool static_mx_awaits_pin(const struct context *ctx, const struct audited_domain *entry,
+        const struct audited_host *host, const struct relay_health *relay);
+
+/* Returns true if we have addresses to suggest. Otherwise, a remedy would leave the MX host with none. */
+bool static_mx_has_advice(const struct context *ctx, const struct health_inputs *inputs,
+        const struct relay_health *serving, unsigned count);
+
+/*
  * Returns the diagnosis of the domain's static MX hosts, or FINDING_NONE. It is broken if one is mistyped,
- * has no address, or has an address at which none of our relays answers.
+ * has no address, has an address at which none of our relays answers, or has TLSA records that match none of
+ * them.
  */
 struct finding static_mx_diagnose(const struct context *ctx, const struct health_inputs *inputs,
         const struct mx_status *mx, const struct relay_health *serving, unsigned count);
 
-/* Warns about each static MX that is missing a relay or lists an ineligible one. */
+/* Warns about each static MX that is missing a relay or its pin, or lists an ineligible relay. */
 void static_mx_warnings_add(struct warning_scan *scan);

@@ -55,6 +55,8 @@ def views():
     for title, view in load("views").items():
         result = view["result"] if "result" in view else {**load("status"), **view["status"]}
         yield title, view["command"], result
+        if title == "dns":
+            yield "dns --zone", "dns --zone", result
         if view["command"] == "status" and not DETAIL_FIELDS.isdisjoint(view["status"]):
             yield title.replace("status", "why", 1), "why", result
 
@@ -255,10 +257,11 @@ def test_finding_fields_cannot_inject_into_remedy(render, injection):
 
     status = load("status")
     hostile = {name: injection for name, value in status.items() if isinstance(value, str)}
-    hostile["mx_addresses"] = [injection]
+    hostile["dns_records"] = [
+        other for each in status["dns_records"] for other in with_each_string_replaced(each, injection)
+    ]
     hostile["config_error"] = {"code": "file_missing", "file": "friends", "directory": injection}
-    without_pool = {name: value for name, value in {**status, **hostile}.items() if name != "mx"}
-    for view in (status, {**status, **hostile}, {**without_pool, "mx_label": injection}):
+    for view in (status, {**status, **hostile}):
         answer = json.loads(render("--json --explain status", {**view, "warnings": warnings}))
         assert [each["remedy"] for each in answer["warnings"] if "EVIL" in each["remedy"]] == []
 

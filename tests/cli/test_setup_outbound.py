@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-SPF_IS_RIGHT = {"wanted": "", "has_record": True, "ttl_s": 300}
+SPF = {"purpose": "spf", "state": "ok", "line": 'luz.example. TXT "v=spf1 x"'}
 WORKS = {"outbound": {"is_listening": True, "exits": [{"state": "untested", "probe": {"is_accepted": True}}]}}
 STUBS = {
     "id": "echo 0",
@@ -24,8 +24,7 @@ STUBS = {
     "ip": "cat ip",
     "postconf": '[ "$2" != "$failing_parameter" ] && { cat "postconf.$2" || :; }',
     "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # waits time out immediately
-    "meshd": "cat >>requests; cat spf",
-    "meshctl": 'case $1 in spf-line) exec "$real_meshctl" "$@" ;; esac; cat "answer.$4"',
+    "meshctl": 'echo "$*" >>requests; [ "$3" = explain ] || cat "answer.$4"',
 }
 
 
@@ -44,7 +43,7 @@ class Setup:
             (directory / "bin" / program).chmod(0o755)
         self.conf = self.etc / "meshd.conf"
         self.conf.write_text("name luz\n")
-        self.write(clock="0", ss="", nft="", ip="[]", spf=SPF_IS_RIGHT)
+        self.write(clock="0", ss="", nft="", ip="[]", **{"answer.dns": {"dns_records": [SPF]}})
         self.write(**{"answer.check": WORKS, "answer.members": [offer("ana"), offer("eva"), {"name": "paz"}]})
 
     def write(self, **files):
@@ -58,7 +57,7 @@ class Setup:
             **dict.fromkeys(("pools", "home_host", "public4", "key"), ""),
             **{"net": "libre", "meshctl": "meshctl", "mta": "other", "domains": "luz.example"},
             **{"share": str(share), "etc": str(self.etc), "home_port": "0"},
-            **{"PATH": f"{self.directory}/bin:/usr/bin:/bin", "real_meshctl": str(self.build.meshctl)},
+            **{"PATH": f"{self.directory}/bin:/usr/bin:/bin"},
             **variables,
         }
         lines = (share / "setup/smarthost-config.sh").read_text()
@@ -121,27 +120,22 @@ def test_checks_prerequisites_before_any_change(setup, arguments, variables, mes
 @pytest.mark.parametrize(
     "spf, message",
     [
-        ({"wanted": "v=spf1 x", "has_record": False}, 'add this record:\n  luz.example. TXT "v=spf1 x"\n'),
-        (
-            {**SPF_IS_RIGHT, "wanted": "v=spf1 x"},
-            '300 s.\nIn DNS, replace the SPF record ("v=spf1 ...") with this one:'
-            '\n  luz.example. TXT "v=spf1 x"\n',
-        ),
+        ({"state": "missing"}, f"add this record:\n  {SPF['line']}\n"),
+        ({"state": "change"}, f"with this one:\n  {SPF['line']}\n"),
+        ({"state": "untested", "advice": "Could not check."}, "Could not check."),
     ],
 )
 def test_does_not_configure_exit_until_spf_lists_it(setup, spf, message):
-    setup.write(spf=spf)
-    output = setup.run("eva", pools="pool.example", key="k" * 58)
+    setup.write(**{"answer.dns": {"dns_records": [SPF, {**SPF, **spf}]}})
+    output = setup.run("eva")
     assert message in output and output.endswith("run:\n  meshctl setup outbound eva\nstatus 1")
     assert setup.conf.read_text() == "name luz\n"
-    request = json.loads((setup.directory / "requests").read_text())
-    assert [each["address"] for each in request["senders"]] == ["address-of-eva"]
-    assert request["include"] == f"_spf.{'k' * 16}.pool.example"
+    assert "--json dns eva\n" in (setup.directory / "requests").read_text()
 
 
 def test_failed_spf_lookup_stops_setup(setup):
-    (setup.directory / "spf").unlink()
-    assert "Could not check" in setup.run() and setup.conf.read_text() == "name luz\n"
+    (setup.directory / "answer.dns").unlink()
+    assert "not responding" in setup.run() and setup.conf.read_text() == "name luz\n"
 
 
 def test_warns_about_dynamic_address_without_pool(setup):
@@ -238,20 +232,19 @@ def test_warns_once_about_lost_tls_features_before_prompt(setup):
 
 
 @pytest.mark.parametrize(
-    "greeting, helo, is_safe",
+    "greeting, states, needs_dkim",
     [
-        ("name", "vps.luz.example", True),
-        ("name", "vps.notluz.example", False),
-        ("literal", "vps.luz.example", False),
-        ("unknown", "vps.luz.example", False),
+        ("name", ["ok"], False),
+        ("name", ["ok", "missing"], True),
+        ("name", [], True),
+        ("literal", ["ok"], True),
     ],
 )
-def test_helo_name_gets_spf_only_if_no_other_friend_can_use_it(setup, greeting, helo, is_safe):
-    exits = [{"name": "ana", "report": {"bounce_helo": greeting, "helo": helo}}]
-    setup.write(spf={"wanted": "", "has_record": False}, **{"answer.status": {"outbound": {"exits": exits}}})
-    output = setup.run("ana")
-    assert (f'{helo}. TXT "v=spf1 a -all"' in output) == is_safe
-    assert ("need DKIM" in output) != is_safe
+def test_bounces_need_dkim_until_the_exit_greets_with_our_name(setup, greeting, states, needs_dkim):
+    exits = [{"name": "ana", "report": {"bounce_helo": greeting}}]
+    records = [{"purpose": "exit_name", "member": {"name": "ana"}, "state": each} for each in states]
+    setup.write(**{"answer.status": {"outbound": {"exits": exits}, "dns_records": records}})
+    assert ("need DKIM" in setup.run("ana")) == needs_dkim
 
 
 def test_containers_get_a_rule_if_the_firewall_needs_one(setup):

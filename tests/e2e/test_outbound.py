@@ -14,7 +14,7 @@ import pytest
 
 from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound_setup import SETUP
-from tests.support import dnssec, schema
+from tests.support import dns_table, dnssec, schema
 from tests.support.build import SOURCE
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
@@ -327,13 +327,18 @@ def test_an_exit_with_a_wrong_helo_name(community):
 
 
 def test_a_helo_name_in_our_domain_gets_an_spf_record(community, luz):
-    vps, record = community["vps"], f'vps.{LUZ}. TXT "v=spf1 a -all"'
-    assert "vps greets with an address literal" in luz.sh(SETUP)
-    community.add_records(LUZ, f"vps A {vps.public}")
+    vps = community["vps"]
+    assert "need DKIM until vps has its DNS records" in luz.sh(SETUP)
+    screen = luz.sh("meshctl dns")
+    assert [row for row in dns_table.rows(screen, LUZ) if row.state != "OK"] == [
+        ("missing", "vps", "A", vps.public),
+        ("missing", "vps", "TXT", '"v=spf1 a -all"'),
+    ]
+    assert f"reverse DNS for {vps.public} to vps.{LUZ}" in " ".join(screen.split())
+    community.set_zone(LUZ, dns_table.apply(community.zones[LUZ], screen, LUZ))
+    assert "nothing to change" in luz.sh("meshctl dns")
     vps.sh(f"meshctl config set helo_name vps.{LUZ}; meshctl check")
-    wait_until("setup prints the record", lambda: record in luz.sh(SETUP), SECONDS, interval=2)
-    community.add_records(LUZ, record)
-    assert not outbound_setup.spf_records(luz.sh(SETUP))
+    wait_until("bounces pass SPF", lambda: "need DKIM" not in luz.sh(SETUP), SECONDS, interval=2)
 
 
 @pytest.mark.remedy("spf_lacks_exit")

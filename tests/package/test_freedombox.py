@@ -166,7 +166,7 @@ def test_joins_relay(box, vps):
 
 
 def test_receives_through_relay(world, box, vps):
-    world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", ". MX 50 ")))
+    world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", ". MX 5")))
     box.type("meshctl check")
     check_inbound(world, vps, "through the VPS")
     box.type_until("meshctl check", "mail is arriving")

@@ -66,7 +66,7 @@ static const struct use {
         {"explain", .reason = ONLY_READS},
         {"codes", .reason = ONLY_READS},
         {"relay-config", .reason = ONLY_READS},
-        {"spf-line", .reason = ONLY_READS},
+        {"dns", .reason = ONLY_READS},
         {"vpn-monitor", .incident = "remove-friend"},
         {"alert", .reason = ONLY_MAILS},
         {"absence-notice", .reason = ONLY_MAILS},

@@ -109,7 +109,7 @@ def join(world, build):
     vps.type("meshctl setup relay", "Done.")
     world.set_zone(home.domain, f"mail A {home.public}")
     home.type(f"meshctl domain add {home.domain}")
-    world.add_records(home.domain, *records_in(home.type_until("meshctl status", ". MX 50 ")))
+    world.add_records(home.domain, *records_in(home.type_until("meshctl status", ". MX 5")))
     home.type("meshctl check")
 
 

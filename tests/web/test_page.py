@@ -137,19 +137,13 @@ def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browse
     assert browser.each("#friends td.number")[0] == "unknown"
 
 
-def test_suggests_mx_change_only_when_diagnosed(site, browser):
+def test_shows_dns_records_with_their_states(site, browser):
+    site.status["dns_records"][1].update(state="later", note="blocked")
     browser.open(site.url)
-    present, missing = browser.each("#dns pre")
-    assert present == f"luz.example. MX 10 {site.status['mx']}."
-    assert f"radio.example. MX 50 {site.status['mx']}." in missing
+    assert browser.each("#dns .state") == ["OK", "later", "keep"]
+    assert browser.each("#dns code")[:2] == ["@", f"10 {site.status['mx']}."]
+    assert "Don't add" in browser.each("#dns .records p")[-1]
     assert browser.each("#listings li") == ["paz not listed: withdrawn by the member"]
-    site.status["domains"][1]["diagnosis"] = {
-        "code": "no_relay_offered",
-        "stage": "relays",
-        "needs_action": True,
-    }
-    browser.open(site.url)
-    assert browser.each("#dns pre") == [present]
 
 
 def test_describes_events_and_shows_every_error(site, browser):
@@ -177,11 +171,10 @@ def test_event_text_follows_finding_detail(site, browser):
     ]
 
 
-def test_a_static_mx_is_shown_with_its_addresses(site, browser):
-    site.status["mx_addresses"] = ["203.0.113.11"]
-    site.status["domains"][0]["static_mx"] = {"host": "key.luz.example"}
+def test_a_long_record_is_not_cut_off_on_a_phone(site, browser):
+    site.status["dns_records"][0].update(type="TLSA", value="3 1 1 " + "ab" * 32)
     browser.open(site.url, 420)
-    assert browser.each("#dns pre")[0].startswith("key.luz.example. A 203.0.113.11\nluz.example. MX ")
+    assert set(browser.each("#dns td", "e.scrollWidth - e.clientWidth")) == {0}
     assert browser.each("header p", "e.offsetHeight")[0] < 60
 
 

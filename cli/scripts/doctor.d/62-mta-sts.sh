@@ -173,9 +173,14 @@ print_txt_record() {
 # print_mx_records HOST...: prints the domain's complete MX record set for these relays.
 print_mx_records() {
 	if [ -z "$pools" ] && [ "$mx_points_to_us" = no ]; then
-		translate "Add these records to the DNS zone for %s:" "$domain"
-		printf '%s' "$status" | jq -r '.mx_addresses[]' | grep -x '[0-9.]*' |
-			while read -r address; do echo "  $(member_mx_host). A $address"; done
+		lines=$(printf %s "$status" | jq -r --arg zone "$domain" '.dns_records[]
+			| select(.zone == $zone and .purpose == "inbound" and .state == "missing")
+			| "  \(.name). \(.type) \(.value)"' | grep -xE '  [a-z0-9_.-]+ (A|TLSA) [0-9a-f. ]+')
+		[ -z "$lines" ] || printf '%s\n' \
+			"$(translate "Add these records to the DNS zone for %s:" "$domain")" "$lines"
+		case $lines in
+		*' TLSA '*) translate "To keep DANE, also publish TLSA records for: %s" "$*" ;;
+		esac
 	fi
 	translate "Replace all MX records for %s with these:" "$domain"
 	printf '%s\n' "$records" | while read -r preference mx_host; do

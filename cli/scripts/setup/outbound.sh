@@ -93,35 +93,22 @@ explain_missing_offer() {
 
 # --- SPF ---
 
-# spf_request DOMAIN: prints an spf-lookup job request for $exits.
-spf_request() {
-	printf %s "$members" | jq --arg domain "$1" --arg exits "$exits" \
-		--arg pool_record "${pools:+_spf.$(member_name)}" '{$domain, "include": $pool_record,
-			senders: [.[] | select(.offers_exit and IN(.name; $exits | split(" ")[]))
-			| {address: .exit_addresses[], is_dynamic: .has_dynamic_address}]}'
-}
-
 # spf_changes: prints the DNS changes needed, if any, for every domain to authorize every exit.
 spf_changes() {
-	for domain in $domains; do
-		if ! found=$(spf_request "$domain" | meshd_job spf-lookup 2>&1); then
-			info "Could not check the SPF record for %s: %s" "$domain" "$(explain "$found")"
-			continue
-		fi
-		wanted=$(printf %s "$found" | jq -r .wanted) || exit
-		[ -n "$wanted" ] || continue
-		if [ "$(printf %s "$found" | jq .has_duplicate)" = true ]; then
-			info "%s has more than one SPF record, so SPF fails for all of its mail. \
-				Replace them all with this one:" "$domain"
-		elif [ "$(printf %s "$found" | jq .has_record)" = true ]; then
-			info "Your SPF record must authorize your exits. Receivers may cache the old one for \
-				%s s.
-				In DNS, replace the SPF record (\"v=spf1 ...\") with this one:" \
-				"$(printf %s "$found" | jq .ttl_s)"
-		else
-			info "You need an SPF record that authorizes your exits. In DNS, add this record:"
-		fi
-		echo "  $(meshctl spf-line -- "$domain" "$wanted")"
+	# shellcheck disable=SC2086 # split into words
+	records=$(dns_records $exits) || die "meshd is not responding. To see why, run:
+		  meshctl doctor"
+	records=$(printf %s "$records" | jq -c 'select(.purpose == "spf" and .state != "ok")') || exit
+	[ -n "$records" ] || return 0
+	printf '%s\n' "$records" | while read -r record; do
+		case $(printf %s "$record" | jq -r .state) in
+		missing) info "You need an SPF record that authorizes your exits. In DNS, add this record:" ;;
+		change) info "Your SPF record must authorize your exits. Receivers may cache the old one until
+			its TTL expires. In DNS, replace the SPF record (\"v=spf1 ...\") with this one:" ;;
+		esac
+		printf %s "$record" | record_lines '.state != "untested"'
+		printf %s "$record" | jq -r '.advice // empty' | fmt -w 78
+		explain "$record" | sed '/^$/d; s/^/  > /'
 	done
 }
 
@@ -142,7 +129,8 @@ require_spf() {
 }
 
 warn_of_dynamic_addresses() {
-	[ -z "$pools" ] && spf_request "${domains%% *}" | jq -e 'any(.senders[]; .is_dynamic)' >/dev/null ||
+	[ -z "$pools" ] && printf %s "$members" | jq -e --arg exits "$exits" \
+		'any(.offers_exit and .has_dynamic_address and IN(.name; $exits | split(" ")[]))' >/dev/null ||
 		return 0
 	announce "One of your exits has a dynamic address. Whenever it changes, your mail will fail
 		SPF until you update the record. A pool would keep the record up to date for you."
@@ -206,42 +194,22 @@ require_working_exit() {
 
 # --- Bounces and auto-replies ---
 
-is_in_local_domain() {
-	for domain in $domains; do
-		case .$1 in *."$domain") return 0 ;; esac
-	done
-	return 1
-}
-
-# advise_helo_spf NAME ADDRESS: prints an SPF record for an exit's HELO name, unless it has one that passes.
-advise_helo_spf() {
-	found=$(jq -n --arg domain "$1" --arg address "$2" '{$domain, senders: [{$address}]}' |
-		meshd_job spf-lookup 2>/dev/null) || found='{}'
-	wanted=$(printf %s "$found" | jq -r 'if .has_record then .wanted else "v=spf1 a -all" end')
-	[ -n "$wanted" ] || return 0
-	info "For bounces and auto-replies, receivers check SPF for the exit's HELO name.
-		Make this the SPF record for that name:"
-	echo "  $(meshctl spf-line -- "$1" "$wanted")"
-}
-
-# SPF for an exit's HELO name is safe only if the exit reserves that name for us.
+# advise_null_sender: says what each exit's bounces and auto-replies still need in order to pass DMARC.
 advise_null_sender() {
 	status=$(query_meshd status || :)
 	for exit in $exits; do
-		report=$(printf %s "$status" |
-			jq --arg exit "$exit" '.outbound.exits[]? | select(.name == $exit).report')
-		greeting=$(printf %s "$report" | jq -r .bounce_helo)
-		helo=$(printf %s "$report" | jq -r .helo | grep -m 1 -xE '[a-z0-9.-]+' || :)
-		if [ "$greeting" = name ] && is_in_local_domain "$helo"; then
-			advise_helo_spf "$helo" "$(printf %s "$report" | jq -r .address)"
-		elif [ "$greeting" = literal ]; then
-			info "%s greets with an address literal for your bounces and auto-replies, so they
-				need DKIM. If it is your own VPS, you can instead give it a PTR record and a
-				helo_name in your domain, then run this command again." "$exit"
-		else
-			info "Bounces and auto-replies through %s need DKIM. It has not reported a HELO
-				name in your domain, so SPF cannot cover them." "$exit"
-		fi
+		case $(printf %s "$status" | jq -r --arg exit "$exit" '
+			[.dns_records[]? | select(.purpose == "exit_name" and .type != "PTR")
+				| select(.member.name == $exit)] as $own
+			| if $own == [] then "no_name" elif any($own[]; .state != "ok") then "unpublished"
+			else .outbound.exits[] | select(.name == $exit).report.bounce_helo end') in
+		name) ;;
+		unpublished) info "Bounces and auto-replies need DKIM until %s has its DNS records. See:
+			  meshctl dns" "$exit" ;;
+		literal) info "Bounces and auto-replies need DKIM until %s greets with its name in your domain.
+			If it doesn't within an hour, set helo_name there." "$exit" ;;
+		*) info "Bounces and auto-replies through %s need DKIM." "$exit" ;;
+		esac
 	done
 }
 

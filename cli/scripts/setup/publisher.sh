@@ -336,7 +336,7 @@ diagnose_ns_record() {
 		info "this server, but not responding at that address: %s" "$(explain "${5:--}")"
 		;;
 	*:"$our_host":*)
-		info "wrong: the glue record is missing or outdated. Use: %s. A %s" "$our_host" "$public4"
+		info "wrong: the glue record is missing or outdated"
 		;;
 	no-answer:*:-:*) info "wrong: the glue record is missing. Add it" ;;
 	no-answer:*) info "not responding to this machine: %s. Contact its operator" "$(explain "$5")" ;;
@@ -362,12 +362,6 @@ print_delegation() {
 		done
 }
 
-# may_add_ns POOL: fails if validating resolvers would reject this name server's answers.
-may_add_ns() {
-	meshctl --net "$net" --json dnssec |
-		jq -e --arg pool "$1" 'any(.pools[]; .pool == $pool and .may_add_own_ns)' >/dev/null
-}
-
 # check_delegation POOL: prints the delegation and, if this server is not in it, the records to add.
 check_delegation() {
 	delegation=$(delegation_of "$1")
@@ -382,17 +376,17 @@ check_delegation() {
 		printf %s "$delegation" | print_delegation "$1"
 		;;
 	esac
-	if printf %s "$delegation" | jq -e --arg name "$host.$1" --arg address "$public4" \
-		'any(.servers[]; .name == $name or (.address == $address and .key_tag > 0))' >/dev/null; then
-		return
-	fi
-	if ! may_add_ns "$1"; then
+	records=$(dns_records) || die "meshd is not responding. To see why, run:
+		  meshctl doctor"
+	records=$(printf %s "$records" | jq -c --arg pool ".$1" \
+		'select(.purpose == "delegation" and .type != "DS" and ("." + .name | endswith($pool)))')
+	lines=$(printf %s "$records" | record_lines '.state | IN("missing", "change")')
+	if [ -n "$lines" ]; then
+		info "Ask whoever manages %s to publish these records:" "${1#*.}"
+		printf '%s\n' "$lines"
+	elif [ -n "$(printf %s "$records" | record_lines '.state == "later"')" ]; then
 		meshctl --net "$net" dnssec
-		return
 	fi
-	info "Ask whoever manages %s to add these records:" "${1#*.}"
-	printf '  %s. NS %s.\n  %s. A %s\n' "$1" "$host.$1" "$host.$1" "$public4"
-	[ -z "$public6" ] || printf '  %s. AAAA %s\n' "$host.$1" "$public6"
 }
 
 # require_outgoing_port_25: exits if no connected relay is reachable on port 25, since publishers probe them.

@@ -94,14 +94,6 @@ def deliver_verified(community, relay):
     wait_until(f"the sender logs {verified!r}", lambda: verified in external.read("/var/log/mail.log"))
 
 
-@pytest.mark.remedy("pool_not_configured")
-def test_a_domain_with_dane_needs_a_pool(community):
-    community.run("luz", "meshctl config unset pool")
-    remedy = community.wait_for_finding("luz", "pool_not_configured")["remedy"]
-    assert_no_mx_is_offered(community)
-    community.run("luz", fix_commands(remedy)[-1].replace("NAME", POOL))
-
-
 @pytest.mark.remedy("mx_would_lose_dane")
 def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
     assert community.wait_for_finding("luz", "mx_would_lose_dane")["remedy"].endswith(

@@ -413,7 +413,7 @@ static void accepts_mx_host_that_resolves_only_to_our_relays(void **state)
 	expect("mx_host_harmful");
 }
 
-static void dane_needs_a_pool_and_mta_sts_does_not(void **state)
+static void mta_sts_holds_back_the_mx_and_dane_does_not(void **state)
 {
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){0};
@@ -421,7 +421,8 @@ static void dane_needs_a_pool_and_mta_sts_does_not(void **state)
 	expect("mx_sts_policy");
 	cluster.world.dane = (struct dane_answer){
 	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
-	assert_null(expect("pool_not_configured")->detail);
+	cluster.world.sts = STS_RECORD_ABSENT;
+	assert_null(expect("mx_elsewhere")->detail);
 }
 
 static void migration_to_pool_stays_healthy(void **state)
@@ -476,7 +477,8 @@ UNIT_MAIN(STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
         STATIC_TEST(ordinary_16_letter_label_is_not_a_member), STATIC_TEST(fails_on_non_relay_address),
         STATIC_TEST(diagnoses_missing_final_dot), STATIC_TEST(relay_with_backlog_is_not_removable),
         STATIC_TEST(fails_while_mx_lists_bouncing_relay), STATIC_TEST(warns_about_missing_or_draining_relay),
-        STATIC_TEST(friend_probe_verifies_local_relay), STATIC_TEST(dane_needs_a_pool_and_mta_sts_does_not),
+        STATIC_TEST(friend_probe_verifies_local_relay),
+        STATIC_TEST(mta_sts_holds_back_the_mx_and_dane_does_not),
         STATIC_TEST(beacon_does_not_mask_wrong_host),
         STATIC_TEST(wrong_host_still_fails_when_other_relay_drains),
         STATIC_TEST(fails_on_wrong_host_at_ipv6_address),

@@ -1,0 +1,377 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/render/dns.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/i18n.h"
+#include "cli/render/failure_text.h"
+#include "cli/render/finding_text.h"
+#include "proto/util/assert.h"
+
+enum { TXT_STRING_MAX = 255, COLUMN_GAP = 2, TYPE_COLUMN = 6 };
+
+static const struct code_text state_texts[] = {
+        {"ok", N_("OK")},
+        {"missing", N_("missing")},
+        {"change", N_("change")},
+        {"later", N_("later")},
+        {"keep", N_("keep")},
+        {"remove", N_("remove")},
+        {"untested", N_("untested")},
+        {"optional", N_("optional")},
+        {NULL, NULL},
+};
+
+/* {host} is the last word of the record's value. */
+static const struct code_text note_texts[] = {
+        {"testing", N_("Don't add the records marked \"later\" yet. Tests are still running, so try again in "
+                       "a minute.")},
+        {"blocked", N_("Don't add the records marked \"later\" yet. To see what comes first, run:\n"
+                       "  meshctl status")},
+        {"dnssec", N_("Don't add the records marked \"later\" yet. To see what comes first, run:\n"
+                      "  meshctl dnssec")},
+        {"pin_first", N_("Add the address {host} only after the TLSA record for {member} has been in DNS for "
+                         "one TTL.")},
+        {"dane", N_("Once you add TLSA records, you must update them before a relay or its key changes, or "
+                    "senders that check DANE will defer your mail.")},
+        {"dane_unknown", N_("Caution: this machine cannot validate DNSSEC for {domain}. If the domain uses "
+                            "DANE, the new MX record would disable it, so fix validation first.")},
+        {"other_tlsa", N_("{name} has TLSA records that meshd cannot check. It only compares \"3 1 1\" "
+                          "records with your relays' keys.")},
+        {"refuses", N_("{host} rejects your mail, so delete its MX record as soon as you have another.")},
+        {"unreachable", N_("Your new MX is working, and {host} is unreachable from here. Keep its MX record "
+                           "only if senders can reach it. If it sends your mail and SPF lists it only as "
+                           "\"mx\", first add \"a:{host}\" to SPF.")},
+        {"other_server", N_("{host} is another server. Keep its MX record only if it forwards your mail "
+                            "here. If it sends your mail and SPF lists it only as \"mx\", add \"a:{host}\" "
+                            "to SPF before you delete the record.")},
+        {"pool_ready", N_("The pool is ready. Point the MX record for your relays to {host}, and keep the "
+                          "old name's A records for two more days.")},
+        {"first_spf", N_("If any other server sends mail for {domain}, such as your present smarthost, add "
+                         "it to the SPF record too.")},
+        {"duplicate_spf", N_("{domain} has more than one SPF record, so SPF fails for all of its mail. "
+                             "Replace them all with this one.")},
+        {"former_exit", N_("The new SPF record leaves out an address that is no longer one of your exits.")},
+        {"spf_unknown", N_("Could not check the SPF record for {domain}.")},
+        {"all_ds", N_("The DS record turns on DNSSEC, which is optional. All publishers' DS records must be "
+                      "added in a single change: if one is missing, mail will be deferred.")},
+        {NULL, NULL},
+};
+
+/* --- One record --- */
+
+char *dns_name_new(const json_t *record)
+{
+	const char *name = field_word(record, "name"), *zone = field_word(record, "zone");
+	size_t length = strlen(name), suffix = strlen(zone) + 1;
+	char *text;
+
+	if (strcmp(name, zone) == 0)
+		MEMORY(asprintf(&text, "@") >= 0);
+	else if (length > suffix && name[length - suffix] == '.' &&
+	         strcmp(name + length - suffix + 1, zone) == 0)
+		MEMORY(asprintf(&text, "%.*s", (int)(length - suffix), name) >= 0);
+	else
+		MEMORY(asprintf(&text, "%s.", name) >= 0);
+	return text;
+}
+
+static void print_txt(FILE *out, const char *text)
+{
+	fputc('"', out);
+	for (size_t i = 0; text[i] != '\0'; i++) {
+		if (i > 0 && i % TXT_STRING_MAX == 0)
+			fputs("\" \"", out);
+		fputc(text[i] >= ' ' && text[i] <= '~' && strchr("\"\\$`!;", text[i]) == NULL ? text[i] : '?',
+		        out);
+	}
+	fputc('"', out);
+}
+
+char *dns_value_new(const json_t *record)
+{
+	const char *value = field_text(record, "value");
+	size_t numbers = strspn(value, "0123456789 "), length = 0;
+	char *text = NULL;
+	FILE *out = open_memstream(&text, &length);
+
+	MEMORY(out != NULL);
+	while (numbers > 0 && value[numbers - 1] != ' ')
+		numbers--;
+	if (value[0] == '\0')
+		fputc('?', out);
+	else if (field_equals(record, "type", "TXT"))
+		print_txt(out, value);
+	else /* any numbers, then a name, address or digest */
+		fprintf(out, "%.*s%s", (int)numbers, value, command_word(value + numbers));
+	MEMORY(fclose(out) == 0);
+	return text;
+}
+
+char *dns_line_new(const json_t *record)
+{
+	char *value = dns_value_new(record), *line;
+
+	MEMORY(asprintf(&line, "%s. %s %s", field_word(record, "name"), field_word(record, "type"), value) >=
+	        0);
+	free(value);
+	return line;
+}
+
+const char *dns_state_text(const json_t *record)
+{
+	return code_text_get(state_texts, field_text(record, "state"));
+}
+
+static bool is_among(const char *word, const char *list)
+{
+	while (list != NULL && *list != '\0') {
+		size_t length = strcspn(list, " ");
+
+		if (length == strlen(word) && strncmp(list, word, length) == 0)
+			return true;
+		list += length + (list[length] == ' ');
+	}
+	return list == NULL;
+}
+
+bool dns_matches(const json_t *record, struct dns_filter filter)
+{
+	return is_among(field_text(record, "zone"), filter.zone) &&
+	       is_among(field_text(record, "name"), filter.name) &&
+	       is_among(field_text(record, "purpose"), filter.purpose) &&
+	       is_among(field_text(record, "type"), filter.type) &&
+	       is_among(field_text(record, "state"), filter.state);
+}
+
+bool dns_needs_action(const json_t *record)
+{
+	return is_among(field_text(record, "state"), "missing change remove");
+}
+
+/* A PTR record is set at the provider, so it gets a sentence instead of a row. */
+static bool is_ptr(const json_t *record)
+{
+	return field_equals(record, "type", "PTR");
+}
+
+/* Returns a new string that explains the record's state, or NULL if it needs no explanation. */
+static json_t *advice_new(const json_t *record)
+{
+	const char *template = code_text_get(note_texts, field_text(record, "note"));
+	const char *value = field_text(record, "value"), *space = strrchr(value, ' ');
+	const char *host = command_word(space != NULL ? space + 1 : value);
+	size_t length = strlen(host);
+	json_t *values, *advice;
+	char *text;
+
+	if (is_ptr(record) && !field_equals(record, "state", "ok"))
+		template = _("At the provider of {member}, set the reverse DNS for {name} to {host}.");
+	if (template[0] == '\0')
+		return NULL;
+	values = json_pack("{s:s, s:s, s:s, s:s%}", "domain", field_word(record, "zone"), "name",
+	        field_word(record, "name"), "member", field_word(field_object(record, "member"), "name"),
+	        "host", host, length - (length > 1 && host[length - 1] == '.'));
+	text = fill_template(template, values);
+	advice = json_string(text);
+	free(text);
+	json_decref(values);
+	return advice;
+}
+
+/* --- Lists --- */
+
+json_t *dns_lines_new(const json_t *view, struct dns_filter filter)
+{
+	json_t *lines = json_string(""), *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		if (dns_matches(record, filter)) {
+			char *line = dns_line_new(record);
+			json_t *longer = json_sprintf("%s  %s\n", json_string_value(lines), line);
+
+			free(line);
+			json_decref(lines);
+			lines = longer;
+		}
+	}
+	return lines;
+}
+
+static void add_note(json_t *notes, const json_t *record)
+{
+	json_t *advice = advice_new(record);
+	bool is_new = advice != NULL;
+
+	for (size_t i = 0; i < json_array_size(notes); i++)
+		is_new &= !json_equal(json_array_get(notes, i), advice);
+	if (is_new)
+		json_array_append(notes, advice);
+	json_decref(advice);
+}
+
+static json_t *heading_new(const json_t *table)
+{
+	const json_t *rows = json_object_get(table, "rows");
+	const char *zone = field_word(table, "zone");
+
+	if (find_by_field(rows, "state", "remove") != NULL)
+		return json_sprintf(_("DNS records for %s. Make the changes in this order."), zone);
+	if (find_by_field(rows, "state", "missing") != NULL || find_by_field(rows, "state", "change") != NULL)
+		return json_sprintf(
+		        _("DNS records for %s. Make the changes in this order, and don't delete anything."),
+		        zone);
+	return json_sprintf(_("DNS records for %s. There is nothing to change now."), zone);
+}
+
+json_t *dns_tables_new(const json_t *view)
+{
+	json_t *tables = json_array(), *table = NULL, *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		if (table == NULL || !field_equals(table, "zone", field_word(record, "zone"))) {
+			table = json_pack(
+			        "{s:s, s:[], s:[]}", "zone", field_word(record, "zone"), "rows", "notes");
+			json_array_append_new(tables, table);
+		}
+		if (!is_ptr(record))
+			json_array_append(json_object_get(table, "rows"), record);
+		add_note(json_object_get(table, "notes"), record);
+	}
+	json_array_foreach(tables, i, table)
+		json_object_set_new(table, "heading", heading_new(table));
+	return tables;
+}
+
+void annotate_dns(json_t *view)
+{
+	json_t *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		char *line = dns_line_new(record);
+
+		json_object_set_new(record, "line", json_string(is_ptr(record) ? "" : line));
+		json_object_del(record, "advice");
+		json_object_set_new(record, "advice", advice_new(record));
+		free(line);
+	}
+}
+
+/* --- Screens --- */
+
+struct columns {
+	int state, name;
+};
+
+static int widen(int width, const char *text)
+{
+	int needed = text_width(text, strlen(text)) + COLUMN_GAP;
+
+	return needed > width ? needed : width;
+}
+
+/* A digest gets a line of its own, so that the table fits the screen and the value stays in one piece. */
+static void print_row(FILE *out, struct columns columns, const json_t *record)
+{
+	char *name = dns_name_new(record), *value = dns_value_new(record);
+	const json_t *member = field_object(record, "member");
+
+	print_cell(out, dns_state_text(record), columns.state);
+	print_cell(out, name, columns.name);
+	print_cell(out, field_word(record, "type"), TYPE_COLUMN);
+	if (is_among(field_text(record, "type"), "TLSA DS")) {
+		if (member != NULL)
+			fprintf(out, _("(for %s)"), member_label(member).text);
+		else
+			fputs(_("(unknown key)"), out);
+		fputs("\n  ", out);
+	}
+	fprintf(out, "%s\n", value);
+	print_quotation(out, 2, reason_label(record).text);
+	free(name);
+	free(value);
+}
+
+static void print_table(FILE *out, const json_t *table)
+{
+	const json_t *rows = json_object_get(table, "rows"), *each;
+	struct columns columns = {widen(0, _("STATE")), widen(0, _("NAME"))};
+	size_t i;
+
+	json_array_foreach(rows, i, each) {
+		char *name = dns_name_new(each);
+
+		columns = (struct columns){
+		        widen(columns.state, dns_state_text(each)), widen(columns.name, name)};
+		free(name);
+	}
+	print_wrapped(out, 0, field_text(table, "heading"));
+	fputc('\n', out);
+	print_cell(out, _("STATE"), columns.state);
+	print_cell(out, _("NAME"), columns.name);
+	print_cell(out, _("TYPE"), TYPE_COLUMN);
+	fprintf(out, "%s\n", _("VALUE"));
+	json_array_foreach(rows, i, each)
+		print_row(out, columns, each);
+	json_array_foreach(json_object_get(table, "notes"), i, each) {
+		fputc('\n', out);
+		print_wrapped(out, 0, json_string_value(each));
+	}
+}
+
+void render_dns(FILE *out, const json_t *view)
+{
+	json_t *tables = dns_tables_new(view), *table;
+	size_t i;
+
+	if (json_array_size(tables) == 0)
+		print_wrapped(out, 0,
+		        _("This server has no domains and is not a publisher. Run this command on the server "
+		          "that has the mailboxes."));
+	json_array_foreach(tables, i, table) {
+		fputs(i > 0 ? "\n" : "", out);
+		print_table(out, table);
+	}
+	json_decref(tables);
+}
+
+static void print_comment(FILE *out, const char *text)
+{
+	while (*text != '\0') {
+		size_t length = strcspn(text, "\n");
+
+		fprintf(out, "; %.*s\n", (int)length, text);
+		text += length + (text[length] == '\n');
+	}
+}
+
+static void print_zone_line(FILE *out, const json_t *record)
+{
+	char *line = dns_line_new(record);
+	/* A pool's first DS record is safe only together with those of the other publishers. */
+	bool is_safe = is_among(field_text(record, "state"), "ok missing change keep optional") &&
+	               !field_equals(record, "note", "all_ds");
+
+	fprintf(out, "%s%s ; %s\n", is_safe ? "" : "; ", line, dns_state_text(record));
+	free(line);
+}
+
+void render_dns_zone(FILE *out, const json_t *view)
+{
+	json_t *tables = dns_tables_new(view), *table, *each;
+	size_t i, k;
+
+	json_array_foreach(tables, i, table) {
+		fputs(i > 0 ? "\n" : "", out);
+		print_comment(out, field_text(table, "heading"));
+		json_array_foreach(json_object_get(table, "rows"), k, each)
+			print_zone_line(out, each);
+		json_array_foreach(json_object_get(table, "notes"), k, each)
+			print_comment(out, json_string_value(each));
+	}
+	json_decref(tables);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Formats the "dns_records" of a response (proto/health/dns_records.h). Everything here is sanitized, since
+ * operators paste it.
+ */
+#pragma once
+
+#include "cli/render/text.h"
+
+/* Returns the record's name relative to its zone, or "@". The caller frees it. */
+char *dns_name_new(const json_t *record);
+
+/* Returns the record's value as a zone file has it. The caller frees it. */
+char *dns_value_new(const json_t *record);
+
+/* Returns the record as a line of a zone file, without a newline. The caller frees it. */
+char *dns_line_new(const json_t *record);
+
+/* Returns the translated label for the record's state. */
+const char *dns_state_text(const json_t *record);
+
+/* Returns true if the operator should add, change or delete the record now. */
+bool dns_needs_action(const json_t *record);
+
+/*
+ * Groups the records by zone. Returns a new array of {"zone", "heading", "rows", "notes"}, in which "rows"
+ * has the records to show in a table and "notes" the translated paragraphs that follow it.
+ */
+json_t *dns_tables_new(const json_t *view);
+
+/* Selects records. Each field is a list of accepted values, separated by spaces; NULL accepts any. */
+struct dns_filter {
+	const char *zone, *name, *purpose, *type, *state;
+};
+
+bool dns_matches(const json_t *record, struct dns_filter filter);
+
+/* Returns a new string with the selected records as indented zone file lines, each ending in a newline. */
+json_t *dns_lines_new(const json_t *view, struct dns_filter filter);
+
+/* These print `meshctl dns` and `meshctl dns --zone`. */
+void render_dns(FILE *out, const json_t *view);
+void render_dns_zone(FILE *out, const json_t *view);
+
+/* Adds "line" and, if there is any, "advice" to each record, for scripts. */
+void annotate_dns(json_t *view);

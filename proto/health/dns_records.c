@@ -1,0 +1,632 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/dns_records.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/health/dnssec_findings.h"
+#include "proto/health/domain_findings.h"
+#include "proto/health/mx_guard.h"
+#include "proto/health/static_mx.h"
+#include "proto/util/alloc.h"
+
+enum {
+	PRIMARY_PREFERENCE = 5,
+	BACKUP_PREFERENCE = 50,
+	PREFERENCE_STEP = 10,
+	TEXT_SIZE = DOMAIN_LENGTH_MAX + HOST_LABEL_BYTES + 2, /* a host name with any of our prefixes */
+};
+
+struct builder {
+	const struct context *ctx;
+	const struct health_inputs *inputs;
+	const struct dns_options *options;
+	struct relay_health relays[CARD_SELECTED_MAX];
+	unsigned relay_count;
+	struct dns_records records;
+
+	/* These apply to the records being added. */
+	const char *zone;
+	enum dns_purpose purpose;
+	const struct path_check *check;     /* if `zone` is a local domain */
+	const struct audited_domain *entry; /* likewise */
+};
+
+/* A record's state, with its explanation. */
+struct verdict {
+	enum dns_state state;
+	const char *note;
+};
+
+static struct verdict plain(enum dns_state state)
+{
+	return (struct verdict){state, NULL};
+}
+
+static struct dns_record *add(struct builder *builder, struct verdict verdict, const char *name,
+        const char *type, const char *value)
+{
+	struct dns_record *record =
+	        array_add(&builder->records.list, &builder->records.count, sizeof *record);
+
+	*record = (struct dns_record){.zone = builder->zone,
+	        .type = type,
+	        .state = verdict.state,
+	        .purpose = builder->purpose,
+	        .note = verdict.note};
+	text_set(&record->name, text_bytes(name));
+	text_set(&record->value, text_bytes(value));
+	return record;
+}
+
+static struct dns_record *add_address(
+        struct builder *builder, struct verdict verdict, const char *name, const struct address *address)
+{
+	return add(builder, verdict, name, address->length == ADDRESS_V4_BYTES ? "A" : "AAAA",
+	        address_text(address).text);
+}
+
+/* Adds a record whose value is the name `host`. */
+static struct dns_record *add_pointer(
+        struct builder *builder, struct verdict verdict, const char *name, const char *type, const char *host)
+{
+	char value[TEXT_SIZE + 1];
+
+	snprintf(value, sizeof value, "%s.", host);
+	return add(builder, verdict, name, type, value);
+}
+
+static void add_mx(struct builder *builder, struct verdict verdict, unsigned preference, const char *host)
+{
+	char value[sizeof "4294967295 ." + TEXT_SIZE];
+
+	snprintf(value, sizeof value, "%u %s.", preference, strcmp(host, ".") != 0 ? host : "");
+	add(builder, verdict, builder->zone, "MX", value);
+}
+
+static struct dns_record *add_tlsa(
+        struct builder *builder, struct verdict verdict, const char *host, const uint8_t pin[PIN_SIZE])
+{
+	char name[TEXT_SIZE], value[sizeof "3 1 1 " + 2 * (size_t)PIN_SIZE] = "3 1 1 ";
+
+	snprintf(name, sizeof name, "_25._tcp.%s", host);
+	for (unsigned i = 0; i < PIN_SIZE; i++)
+		snprintf(value + strlen(value), sizeof "ff", "%02x", pin[i]);
+	return add(builder, verdict, name, "TLSA", value);
+}
+
+/* --- The pins and addresses of a static MX --- */
+
+static bool is_wanted(const struct builder *builder, const struct relay_health *relay)
+{
+	return static_mx_should_list(builder->ctx, builder->inputs, relay);
+}
+
+static bool is_listed(const struct audited_host *host, const struct relay_health *relay)
+{
+	return audited_host_has(host, &relay->relay->public[FAMILY_IPV4]);
+}
+
+/* Returns the verdict on an address or pin that none of our relays has, as far as we know. */
+static struct verdict judge_surplus(const struct builder *builder)
+{
+	bool is_sure =
+	        static_mx_has_advice(builder->ctx, builder->inputs, builder->relays, builder->relay_count);
+
+	/* A relay that is not connected may have a new address or key. */
+	for (unsigned i = 0; i < builder->relay_count; i++)
+		is_sure &= builder->relays[i].is_connected || !is_wanted(builder, &builder->relays[i]);
+	return plain(is_sure ? DNS_STATE_REMOVE : DNS_STATE_UNTESTED);
+}
+
+static void add_pins(struct builder *builder, const struct audited_host *host)
+{
+	const struct dane_answer *dane = dane_monitor_get(builder->inputs->dane, builder->zone);
+	struct verdict absent = plain(DNS_STATE_MISSING);
+
+	if (host->tlsa.status == TLSA_NONE && dane_find_host(dane, true) == NULL) {
+		if (!builder->options->wants_dane || dane == NULL || dane->status != DANE_SIGNED)
+			return;
+		absent = (struct verdict){DNS_STATE_OPTIONAL, "dane"};
+	} else if (host->tlsa.has_others) {
+		absent = (struct verdict){DNS_STATE_UNTESTED, "other_tlsa"};
+	} else if (host->tlsa.status == TLSA_UNVALIDATED || host->status != MX_HOST_STATIC) {
+		absent = plain(DNS_STATE_UNTESTED);
+	}
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const struct relay_health *relay = &builder->relays[i];
+		const uint8_t *pin = static_mx_pin(relay);
+
+		if (pin != NULL && (is_wanted(builder, relay) || is_listed(host, relay)))
+			add_tlsa(builder, tlsa_set_has(&host->tlsa, pin) ? plain(DNS_STATE_OK) : absent,
+			        host->name, pin)
+			        ->member = relay->relay->key;
+	}
+}
+
+/* Adds a published pin, unless add_pins() has. */
+static void add_other_pin(
+        struct builder *builder, const struct audited_host *host, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const struct relay_health *relay = &builder->relays[i];
+
+		if (!mx_pins_contain(&relay->relay->card.mx_pins, pin))
+			continue;
+		if (memcmp(pin, static_mx_pin(relay), PIN_SIZE) != 0 ||
+		        !(is_wanted(builder, relay) || is_listed(host, relay)))
+			add_tlsa(builder, plain(DNS_STATE_KEEP), host->name, pin)->member = relay->relay->key;
+		return;
+	}
+	add_tlsa(builder, judge_surplus(builder), host->name, pin);
+}
+
+static void add_addresses(struct builder *builder, const struct audited_host *host)
+{
+	bool has_relay = false; /* if not, mail is failing, and waiting for a pin would only prolong that */
+	unsigned known = 0;
+
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		has_relay |= is_wanted(builder, &builder->relays[i]) && is_listed(host, &builder->relays[i]);
+		known += is_listed(host, &builder->relays[i]);
+	}
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const struct relay_health *relay = &builder->relays[i];
+		struct verdict verdict = plain(DNS_STATE_MISSING);
+
+		if (!is_wanted(builder, relay))
+			continue;
+		if (is_listed(host, relay))
+			verdict = plain(DNS_STATE_OK);
+		else if (host->status != MX_HOST_STATIC)
+			verdict = plain(DNS_STATE_UNTESTED);
+		else if (!relay->is_connected && host->address_count > known) /* it may have moved there */
+			verdict = (struct verdict){DNS_STATE_LATER, "blocked"};
+		else if (has_relay && static_mx_awaits_pin(builder->ctx, builder->entry, host, relay))
+			verdict = (struct verdict){DNS_STATE_LATER, "pin_first"};
+		add_address(builder, verdict, host->name, &relay->relay->public[FAMILY_IPV4])->member =
+		        relay->relay->key;
+	}
+}
+
+/* Adds a published address, unless add_addresses() has. A relay that is merely down can stay. */
+static void add_other_address(
+        struct builder *builder, const struct audited_host *host, const struct address *address)
+{
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const struct relay_health *relay = &builder->relays[i];
+
+		if (!health_has_address(relay->relay, address) || !static_mx_is_eligible(relay) ||
+		        health_has_lost_given_address(builder->ctx, builder->inputs, relay->relay, address))
+			continue;
+		if (!is_wanted(builder, relay) || address->length != ADDRESS_V4_BYTES)
+			add_address(builder, plain(DNS_STATE_KEEP), host->name, address)->member =
+			        relay->relay->key;
+		return;
+	}
+	add_address(builder, judge_surplus(builder), host->name, address);
+}
+
+static void add_static_host(struct builder *builder, const struct audited_host *host)
+{
+	add_pins(builder, host);
+	add_addresses(builder, host);
+	for (unsigned i = 0; i < host->address_count; i++)
+		add_other_address(builder, host, &host->addresses[i]);
+	for (unsigned i = 0; i < host->tlsa.count; i++)
+		add_other_pin(builder, host, host->tlsa.pins[i]);
+}
+
+/* --- MX records --- */
+
+/* Returns a name server's answer, or an empty one if the audit failed or is older than the diagnosis. */
+static const struct audited_server *published(const struct builder *builder)
+{
+	static const struct audited_server none;
+	const struct domain_audit *audit = &builder->entry->audit;
+	const struct path_check *check = builder->check;
+
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		const struct audited_server *server = &audit->servers[i];
+		bool is_current = !check->has_mx || (server->record_count == 0 && check->mx.host[0] == '\0');
+
+		for (unsigned k = 0; k < server->record_count; k++)
+			is_current |= strcmp(server->records[k].host, check->mx.host) == 0;
+		if (server->has_answered && is_current)
+			return server;
+	}
+	return &none;
+}
+
+/* Returns true if the domain's diagnosis is that the MX record for `host` has to go. */
+static bool is_condemned(const struct builder *builder, const char *host)
+{
+	const struct finding *diagnosis = &builder->check->diagnosis;
+
+	return diagnosis->found_in == STAGE_MX && strcmp(diagnosis->host, host) == 0 &&
+	       (diagnosis->code == FINDING_MX_WRONG_NAME || diagnosis->code == FINDING_MX_HOST_HARMFUL ||
+	               diagnosis->is_removable);
+}
+
+static bool is_ours(const struct builder *builder, const char *host)
+{
+	uint8_t key[KEY16_SIZE];
+
+	return key16_parse_label(host, key) && memcmp(key, builder->ctx->key, KEY16_SIZE) == 0 &&
+	       !is_condemned(builder, host);
+}
+
+/* Returns true if we should suggest an MX record for our name. */
+static bool needs_mx(const struct builder *builder)
+{
+	const struct audited_server *server = published(builder);
+
+	for (unsigned i = 0; i < server->record_count; i++) {
+		if (is_ours(builder, server->records[i].host))
+			return false;
+	}
+	return true;
+}
+
+/* The path check withholds these diagnoses while adding our MX would cost mail or protection. */
+static struct verdict judge_new_mx(const struct builder *builder)
+{
+	const struct finding *diagnosis = &builder->check->diagnosis;
+	enum finding_code code = diagnosis->code;
+
+	if ((code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_WRONG_NAME) &&
+	        diagnosis->reason.failure != FAILURE_ALIAS && diagnosis->reason.failure != FAILURE_PROXIED)
+		return (struct verdict){DNS_STATE_MISSING,
+		        mx_guard_may_miss_dane(builder->ctx, builder->inputs, builder->zone) ? "dane_unknown"
+		                                                                             : NULL};
+	if (builder->check->stages[STAGE_MX].state != EVIDENCE_BROKEN && !published(builder)->has_answered)
+		return plain(DNS_STATE_UNTESTED);
+	return (struct verdict){
+	        DNS_STATE_LATER, finding_type(code)->severity == SEVERITY_INFO ? "testing" : "blocked"};
+}
+
+/* Ranks our relays after the old MX hosts, or before them if senders probably cannot reach this server. */
+static unsigned new_preference(const struct builder *builder)
+{
+	const struct audited_server *server = published(builder);
+	const struct finding *diagnosis = &builder->check->diagnosis;
+	unsigned last = builder->check->mx.preference;
+
+	if (diagnosis->code == FINDING_MX_WRONG_NAME)
+		return diagnosis->preference;
+	if (builder->ctx->settings->public4.length == 0 && server->record_count > 0 &&
+	        !is_condemned(builder, server->records[0].host)) {
+		unsigned first = server->records[0].preference;
+
+		return first > PRIMARY_PREFERENCE ? PRIMARY_PREFERENCE : first / 2;
+	}
+	if (last < BACKUP_PREFERENCE)
+		return BACKUP_PREFERENCE;
+	return last < UINT16_MAX - PREFERENCE_STEP ? last + PREFERENCE_STEP : UINT16_MAX;
+}
+
+static bool have_caches_expired(const struct builder *builder)
+{
+	int64_t ttl_s = max_ms(published(builder)->ttl_s, builder->entry->audit.negative_ttl_s);
+	int64_t since_ms = builder->check->mx_works_since_ms;
+
+	return since_ms != 0 && builder->ctx->now.mono_ms >= since_ms + ttl_s * 1000;
+}
+
+static struct verdict judge_other_mx(const struct builder *builder, const struct mx_record *record)
+{
+	const struct audited_host *host = audit_find_host(&builder->entry->audit, record->host);
+	const struct mx_status *mx = mx_monitor_get(builder->inputs->mx_monitor, builder->zone);
+
+	if ((host != NULL && domain_host_is_proxied(host)) ||
+	        (needs_mx(builder) && judge_new_mx(builder).state != DNS_STATE_MISSING))
+		return plain(DNS_STATE_KEEP);
+	if (host != NULL && host->status == MX_HOST_REFUSES)
+		return (struct verdict){DNS_STATE_REMOVE, "refuses"};
+	if (is_condemned(builder, record->host))
+		return plain(DNS_STATE_REMOVE);
+	if (host == NULL || host->status == MX_HOST_OURS ||
+	        domain_host_is_a_relay(builder->inputs, builder->zone, host->name) || mx == NULL ||
+	        !have_caches_expired(builder))
+		return plain(DNS_STATE_KEEP);
+	if (host->status == MX_HOST_UNREACHABLE)
+		return (struct verdict){DNS_STATE_REMOVE, "unreachable"};
+	if (mx->sts != STS_RECORD_ABSENT)
+		return plain(DNS_STATE_KEEP); /* the MTA-STS policy may allow no other host */
+	return (struct verdict){
+	        record->preference > mx->preference ? DNS_STATE_KEEP : DNS_STATE_REMOVE, "other_server"};
+}
+
+/* Adds the MX records. `own_host` is the name that a new one should point to. */
+static void add_mx_records(struct builder *builder, const char *own_host)
+{
+	const struct audited_server *server = published(builder);
+	const struct path_check *check = builder->check;
+
+	/* The first MX record ends deliveries to the domain's own address, so that needs one too. */
+	if (check->diagnosis.code == FINDING_MX_ABSENT && check->diagnosis.host[0] != '\0')
+		add_mx(builder, plain(DNS_STATE_MISSING), check->diagnosis.preference, builder->zone);
+	if (needs_mx(builder))
+		add_mx(builder, judge_new_mx(builder), new_preference(builder), own_host);
+	else if (check->is_pool_ready)
+		add_mx(builder, (struct verdict){DNS_STATE_CHANGE, "pool_ready"}, check->mx.preference,
+		        own_host);
+	for (unsigned i = 0; i < server->record_count; i++) {
+		const struct mx_record *record = &server->records[i];
+
+		add_mx(builder,
+		        is_ours(builder, record->host) ? plain(DNS_STATE_OK)
+		                                       : judge_other_mx(builder, record),
+		        record->preference, record->host);
+	}
+}
+
+/* --- Outbound mail --- */
+
+static bool is_sender(const struct builder *builder, const struct exit_target *exit)
+{
+	for (unsigned i = 0; i < builder->options->exit_count; i++) {
+		if (memcmp(builder->options->exits[i], exit->key, KEY_SIZE) == 0)
+			return true;
+	}
+	return builder->options->exit_count == 0 && exit->is_expected;
+}
+
+/* Returns the result of the latest lookup, or NULL if it failed. */
+static const struct spf_result *spf_result_of(
+        const struct builder *builder, enum job job, struct bytes subject)
+{
+	const struct observation *seen = task_get(builder->ctx, job, subject);
+
+	return seen->failures == 0 ? seen->value : NULL;
+}
+
+/* What a domain's SPF record has to do for our exits. */
+struct spf_needs {
+	unsigned senders, unknown, unlisted; /* exits to list; those not looked up; those not listed */
+	char terms[SPF_RECORD_MAX + 1];      /* to add to the lookup's suggestion, each after a space */
+};
+
+static struct spf_needs find_spf_needs(const struct builder *builder)
+{
+	struct spf_needs needs = {.senders = 0};
+
+	for (unsigned i = 0; i < builder->inputs->exits->count; i++) {
+		const struct exit_target *exit = &builder->inputs->exits->targets[i];
+		const struct spf_sender *sender =
+		        exit_monitor_spf_sender(builder->ctx, builder->zone, &exit->address);
+		size_t length = strlen(needs.terms);
+
+		if (!is_sender(builder, exit))
+			continue;
+		needs.senders++;
+		needs.unknown += sender == NULL;
+		needs.unlisted += sender != NULL && !sender->is_listed;
+		if (sender == NULL || (sender->is_in_pool && strstr(needs.terms, "include:") != NULL))
+			continue;
+		if (sender->is_former || (sender->is_offered && !sender->is_listed))
+			snprintf(needs.terms + length, sizeof needs.terms - length, " %s",
+			        spf_sender_term(sender, exit_monitor_spf_include(builder->ctx).text).text);
+	}
+	return needs;
+}
+
+static struct verdict judge_spf(
+        const struct builder *builder, const struct spf_result *found, const struct spf_needs *needs)
+{
+	if (!found->has_record)
+		return (struct verdict){DNS_STATE_MISSING, "first_spf"};
+	if (needs->unlisted > 0)
+		return (struct verdict){DNS_STATE_CHANGE, found->has_duplicate ? "duplicate_spf" : NULL};
+	if (found->wanted[0] != '\0' && builder->options->exit_count == 0)
+		return (struct verdict){DNS_STATE_CHANGE, "former_exit"};
+	return plain(DNS_STATE_OK);
+}
+
+static const char *suggestion_of(const struct spf_result *found)
+{
+	return found->wanted[0] != '\0' ? found->wanted : found->unchanged;
+}
+
+static void add_spf(struct builder *builder)
+{
+	const struct spf_result *found = spf_result_of(builder, JOB_SPF_LOOKUP, text_bytes(builder->zone));
+	const struct spf_needs needs = find_spf_needs(builder);
+	const char *rest = found != NULL ? suggestion_of(found) : "";
+	char value[2 * SPF_RECORD_MAX + sizeof SPF_VERSION];
+
+	if (needs.senders + builder->options->exit_count == 0 && (found == NULL || found->wanted[0] == '\0'))
+		return;
+	if (found == NULL || rest[0] == '\0' || needs.unknown > 0 ||
+	        needs.senders < builder->options->exit_count) {
+		add(builder, (struct verdict){DNS_STATE_UNTESTED, "spf_unknown"}, builder->zone, "TXT", "")
+		        ->reason = task_get(builder->ctx, JOB_SPF_LOOKUP, text_bytes(builder->zone))->reason;
+		return;
+	}
+	snprintf(value, sizeof value, SPF_VERSION "%s%s", needs.terms, rest + strcspn(rest, " "));
+	add(builder, judge_spf(builder, found, &needs), builder->zone, "TXT", value);
+}
+
+/* Adds the records for an exit's name, which receivers check for bounces and auto-replies. */
+static void add_exit_name(struct builder *builder, const struct exit_target *exit)
+{
+	static const enum dns_state address_states[EXIT_HOSTS] = {
+	        [EXIT_HOST_FREE] = DNS_STATE_MISSING,
+	        [EXIT_HOST_RIGHT] = DNS_STATE_OK,
+	        [EXIT_HOST_STALE] = DNS_STATE_CHANGE,
+	};
+	const struct spf_result *found = spf_result_of(builder, JOB_EXIT_HOST, bytes_of(exit->key, KEY_SIZE));
+	const struct exit_report *report = relay_status_exit(builder->inputs->relay_status, exit->key);
+	const char *host = exit->host.text, *domain = settings_parent_domain(builder->ctx->settings, host);
+	bool has_ptr = report != NULL && strcmp(report->ptr.text, host) == 0;
+	unsigned first = builder->records.count;
+
+	if (!exit->is_expected || exit->address.length == 0 || domain == NULL ||
+	        strcmp(domain, builder->zone) != 0 || found == NULL || found->host == EXIT_HOST_TAKEN)
+		return;
+	if (found->host == EXIT_HOST_FREE && !exit->is_host_proposed)
+		return; /* or an exit could ask for any name in our zone */
+	add_address(builder, plain(address_states[found->host]), host, &exit->address);
+	if (found->has_record)
+		add(builder, plain(found->wanted[0] != '\0' ? DNS_STATE_CHANGE : DNS_STATE_OK), host, "TXT",
+		        suggestion_of(found));
+	else
+		add(builder, plain(DNS_STATE_MISSING), host, "TXT", SPF_VERSION " a -all");
+	add_pointer(builder,
+	        plain(has_ptr            ? DNS_STATE_OK
+	                : report != NULL ? DNS_STATE_CHANGE
+	                                 : DNS_STATE_UNTESTED),
+	        address_text(&exit->address).text, "PTR", host);
+	while (first < builder->records.count)
+		builder->records.list[first++].member = exit->key;
+}
+
+/* --- Zones --- */
+
+/* Adds the records for a static MX that is not in use yet. We never ask for an MX without its addresses. */
+static void add_planned_host(struct builder *builder, const char *name)
+{
+	const struct audited_host *host = audit_find_host(&builder->entry->audit, name);
+	bool is_due = judge_new_mx(builder).state == DNS_STATE_MISSING;
+	struct audited_host unknown = {.status = is_due ? MX_HOST_STATIC : MX_HOST_STATIC_UNRESOLVED};
+
+	finding_set_name(unknown.name, name);
+	add_static_host(builder, host != NULL && host->status == MX_HOST_STATIC ? host : &unknown);
+}
+
+static void add_domain(struct builder *builder)
+{
+	const struct settings *settings = builder->ctx->settings;
+	const struct domain_audit *audit = &builder->entry->audit;
+	bool is_planned = settings->pool_count == 0 && needs_mx(builder);
+	char own_host[TEXT_SIZE];
+
+	snprintf(own_host, sizeof own_host, "%s.%s", key16_text(builder->ctx->key).text,
+	        settings->pool_count > 0 ? settings->pools[0].text : builder->zone);
+	builder->purpose = DNS_FOR_INBOUND;
+	if (is_planned)
+		add_planned_host(builder, own_host);
+	for (unsigned i = 0; i < audit->host_count && !is_planned; i++) {
+		if (is_ours(builder, audit->hosts[i].name))
+			add_static_host(builder, &audit->hosts[i]);
+	}
+	builder->purpose = DNS_FOR_EXIT_NAME;
+	for (unsigned i = 0; i < builder->inputs->exits->count; i++)
+		add_exit_name(builder, &builder->inputs->exits->targets[i]);
+	builder->purpose = DNS_FOR_SPF;
+	add_spf(builder);
+	builder->purpose = DNS_FOR_INBOUND;
+	add_mx_records(builder, own_host);
+}
+
+static struct verdict judge_glue(const struct address *published_address, const struct address *wanted)
+{
+	if (address_compare(published_address, wanted) == 0)
+		return plain(DNS_STATE_OK);
+	return plain(published_address->length > 0 ? DNS_STATE_CHANGE : DNS_STATE_MISSING);
+}
+
+/* Adds the glue and NS records for our name server. */
+static void add_name_server(struct builder *builder, const struct guard_view *view, bool may_add)
+{
+	const struct settings *settings = builder->ctx->settings;
+	struct verdict verdict =
+	        may_add ? plain(DNS_STATE_MISSING) : (struct verdict){DNS_STATE_LATER, "dnssec"};
+	const struct name_server *own = NULL;
+	char label[HOST_LABEL_BYTES], host[TEXT_SIZE];
+
+	if (host_label(settings->name, strlen(settings->name), builder->ctx->key, label) != RESULT_OK)
+		return;
+	snprintf(host, sizeof host, "%s.%s", label, view->pool->pool);
+	for (unsigned i = 0; i < view->delegation->count && own == NULL; i++) {
+		const struct name_server *server = ds_guard_server(view, i);
+
+		if (server != NULL && (strcmp(server->name, host) == 0 ||
+		                              (address_compare(&server->address, &settings->public4) == 0 &&
+		                                      server->key_tag > 0)))
+			own = server;
+	}
+	if (own == NULL && settings->drain)
+		return;
+	if (own == NULL || strcmp(own->name, host) == 0) {
+		add_address(builder, own != NULL ? judge_glue(&own->address, &settings->public4) : verdict,
+		        host, &settings->public4);
+		if (settings->public6.length > 0)
+			add_address(builder,
+			        own != NULL ? judge_glue(&own->address6, &settings->public6) : verdict, host,
+			        &settings->public6);
+	}
+	add_pointer(builder, own != NULL ? plain(DNS_STATE_OK) : verdict, view->pool->pool, "NS",
+	        own != NULL ? own->name : host);
+}
+
+static void add_own_ds(
+        struct builder *builder, const struct guard_view *view, const struct guard_advice *advice)
+{
+	struct bytes dnskey = view->members->self->card.dnskey;
+	struct verdict verdict = {DNS_STATE_LATER, "dnssec"};
+	const struct pool_key *key;
+	struct ds_record ds;
+
+	if (dnskey.length != DNSKEY_SIZE || advice->step == STEP_PARENT_UNSIGNED)
+		return;
+	key = pool_find_key(view->pool, dnskey.data);
+	if (key != NULL && ds_guard_role(view, key) == DS_UNUSED)
+		return;
+	if (key != NULL)
+		verdict = plain(DNS_STATE_OK);
+	else if (advice->record_count > 0 && advice->step != STEP_REMOVE_DS)
+		verdict = (struct verdict){
+		        DNS_STATE_MISSING, advice->step == STEP_ENABLE_DNSSEC ? "all_ds" : NULL};
+	ds = ds_record_of(view->pool->pool, dnskey.data);
+	add(builder, verdict, view->pool->pool, "DS", ds_record_text(&ds).text)->member = builder->ctx->key;
+}
+
+static void add_pool(struct builder *builder, unsigned index)
+{
+	const struct settings *settings = builder->ctx->settings;
+	const struct guard_view view = dnssec_guard_view(builder->ctx, builder->inputs, index);
+	const struct guard_advice advice = ds_guard_advice(&view);
+	const char *pool = settings->pools[index].text;
+
+	builder->zone = pool + strcspn(pool, ".") + 1;
+	builder->purpose = DNS_FOR_DELEGATION;
+	if (settings->publish && settings->public4.length > 0) {
+		add_name_server(builder, &view, advice.may_add_own_ns);
+		add_own_ds(builder, &view, &advice);
+	}
+	for (unsigned i = 0; i < advice.record_count && advice.step == STEP_REMOVE_DS; i++) {
+		const struct advised_record *unused = &advice.records[i];
+
+		add(builder, plain(DNS_STATE_REMOVE), pool, "DS", ds_record_text(&unused->ds).text)->member =
+		        unused->publisher != NULL ? unused->publisher->key : NULL;
+	}
+}
+
+struct dns_records dns_records_list(const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct dns_options *options)
+{
+	struct builder builder = {.ctx = ctx, .inputs = inputs, .options = options};
+
+	builder.relay_count = relay_health_list(ctx, inputs, builder.relays);
+	for (unsigned i = 0; i < checks->count; i++) {
+		builder.check = &checks->list[i];
+		builder.zone = builder.check->domain;
+		builder.entry = domain_auditor_get(inputs->auditor, builder.zone);
+		if (builder.entry != NULL)
+			add_domain(&builder);
+	}
+	for (unsigned i = 0; i < ctx->settings->pool_count; i++)
+		add_pool(&builder, i);
+	return builder.records;
+}
+
+void dns_records_fini(struct dns_records *records)
+{
+	for (unsigned i = 0; i < records->count; i++) {
+		free(records->list[i].name);
+		free(records->list[i].value);
+	}
+	free(records->list);
+	*records = (struct dns_records){.count = 0};
+}

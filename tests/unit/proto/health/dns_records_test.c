@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * luz's list of DNS records in a mesh without a pool (cluster.h), and the findings about its TLSA records.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "tests/unit/support/cluster.h"
+
+enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300 };
+
+static struct dns_options options;
+static struct mx_record own_mx;
+
+static void add_negative_ttl(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	result->domain_audit.negative_ttl_s = NEGATIVE_TTL_S;
+}
+
+/* Gives the static MX the addresses and the pins of the nodes whose bits are set. */
+static void publish(unsigned addresses, unsigned pins)
+{
+	struct audited_host *host = &cluster.world.static_host;
+
+	cluster.world.mx[1] = own_mx;
+	*host = (struct audited_host){.status = MX_HOST_STATIC};
+	if (pins != 0)
+		host->tlsa = (struct tlsa_set){.status = TLSA_VALIDATED, .ttl_s = TLSA_TTL_S};
+	for (enum node_index i = LUZ; i < NODES; i++) {
+		if ((addresses >> i & 1) != 0)
+			host->addresses[host->address_count++] = cluster.nodes[i].settings.public4;
+		if ((pins >> i & 1) != 0)
+			host->tlsa.pins[host->tlsa.count++][0] = (uint8_t)i;
+	}
+}
+
+static int setup(void **state)
+{
+	cluster_setup_stopped(state);
+	for (enum node_index i = LUZ; i < NODES; i++) {
+		cluster.nodes[i].settings.pool_count = 0;
+		cluster.nodes[i].settings.mx_pins = (struct mx_pins){{{(uint8_t)i}, {(uint8_t)i, 1}}, 2};
+	}
+	cluster.nodes[ANA].settings.publish = false;
+	cluster.world.mx[0] = (struct mx_record){10, "old.test"};
+	cluster.world.mx[1] = (struct mx_record){0};
+	cluster.world.mx_host =
+	        (struct audited_host){.name = "old.test", .preference = 10, .status = MX_HOST_OURS};
+	cluster.tamper = add_negative_ttl;
+	options = (struct dns_options){.wants_dane = false};
+	own_mx.preference = 5;
+	snprintf(own_mx.host, sizeof own_mx.host, "%s.luz.test",
+	        key16_text(cluster.nodes[LUZ].person.key).text);
+	cluster_start();
+	return 0;
+}
+
+/* Returns "STATE TYPE, ..." for each record that is not OK, with the preference of an MX. Static storage. */
+static const char *summary(void)
+{
+	static const char *const states[DNS_STATES] = {
+	        "ok", "missing", "change", "later", "keep", "remove", "untested", "optional"};
+	static char text[512];
+	struct dns_records records;
+
+	cluster_run(40);
+	cluster_view(LUZ);
+	records = core_view_dns_records(cluster.nodes[LUZ].core, &options);
+	text[0] = '\0';
+	for (unsigned i = 0; i < records.count; i++) {
+		const struct dns_record *record = &records.list[i];
+		size_t length = strlen(text),
+		       digits = strcmp(record->type, "MX") == 0 ? strcspn(record->value, " ") : 0;
+
+		if (record->state != DNS_STATE_OK)
+			snprintf(text + length, sizeof text - length, "%s%s %s%.*s", length > 0 ? ", " : "",
+			        states[record->state], record->type, (int)digits, record->value);
+	}
+	dns_records_fini(&records);
+	return text;
+}
+
+#define assert_records(text) assert_string_equal(summary(), text)
+#define assert_code(name) cluster_assert_finding(&cluster_view(LUZ).domains[0].diagnosis, name)
+#define BOTH (1 << ANA | 1 << EVA)
+
+static void hide_home(void)
+{
+	cluster.nodes[LUZ].settings.public4 = (struct address){.length = 0};
+	cluster_configure(LUZ);
+	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
+}
+
+static void first_visit_only_adds_unless_the_old_mx_rejects_mail(void **state)
+{
+	(void)state;
+	assert_records("missing A, missing A, missing MX50, keep MX10");
+	hide_home();
+	assert_records("missing A, missing A, missing MX5, keep MX10");
+	cluster.world.mx_host.status = MX_HOST_REFUSES;
+	assert_records("missing A, missing A, missing MX50, remove MX10");
+	cluster.world.sts = STS_RECORD_PRESENT;
+	assert_records("untested A, untested A, later MX5, keep MX10");
+}
+
+static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **state)
+{
+	(void)state;
+	hide_home();
+	cluster_wait(NEGATIVE_TTL_S);
+	publish(BOTH, 0);
+	cluster_run(NEGATIVE_TTL_S / 2);
+	assert_records("keep MX10");
+	assert_code("ok");
+	cluster_wait(NEGATIVE_TTL_S);
+	assert_records("remove MX10");
+	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	assert_records("keep MX10");
+	cluster.world.mx_host.status = MX_HOST_OURS;
+	assert_records("keep MX10");
+	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
+	publish(1 << PAZ, 0);
+	assert_records("missing A, missing A, remove A, keep MX10");
+}
+
+static void pins_are_required_only_with_dane(void **state)
+{
+	(void)state;
+	options.wants_dane = true;
+	assert_null(strstr(summary(), "TLSA"));
+	cluster.world.dane =
+	        (struct dane_answer){.status = DANE_SIGNED, .hosts = {{"old.test", false}}, .host_count = 1};
+	assert_records("optional TLSA, optional TLSA, missing A, missing A, missing MX50, keep MX10");
+	options.wants_dane = false;
+	assert_null(strstr(summary(), "TLSA"));
+	cluster.world.dane.hosts[0].has_tlsa = true;
+	assert_records("missing TLSA, missing TLSA, missing A, missing A, missing MX50, keep MX10");
+}
+
+static void one_missing_pin_warns_and_no_match_fails(void **state)
+{
+	(void)state;
+	publish(BOTH, BOTH | 1 << PAZ);
+	assert_records("remove TLSA, keep MX10");
+	assert_warnings(LUZ, "");
+	publish(BOTH, 1 << ANA);
+	assert_records("missing TLSA, keep MX10");
+	assert_code("ok");
+	assert_non_null(strstr(cluster_warnings_text(LUZ), "tlsa_mismatch/relay eva"));
+	cluster.world.static_host.tlsa.pins[0][1] = 1; /* ana's next key */
+	assert_records("missing TLSA, missing TLSA, keep TLSA, keep MX10");
+	assert_code("tlsa_mismatch");
+	assert_warnings(LUZ, "");
+}
+
+static void other_and_unvalidated_records_are_untested(void **state)
+{
+	(void)state;
+	publish(BOTH, 1 << ANA);
+	cluster.world.static_host.tlsa.has_others = true;
+	assert_records("untested TLSA, keep MX10");
+	assert_warnings(LUZ, "");
+	cluster.world.static_host.tlsa = (struct tlsa_set){.status = TLSA_UNVALIDATED};
+	assert_records("untested TLSA, untested TLSA, keep MX10");
+	assert_code("pending");
+}
+
+static void new_address_waits_one_ttl_for_its_pin(void **state)
+{
+	(void)state;
+	publish(1 << ANA, 1 << ANA);
+	assert_records("missing TLSA, later A, keep MX10");
+	publish(1 << ANA, BOTH);
+	assert_records("later A, keep MX10");
+	assert_warnings(LUZ, "");
+	cluster_wait(TLSA_TTL_S);
+	assert_records("missing A, keep MX10");
+}
+
+#define RECORDS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
+
+UNIT_MAIN(RECORDS_TEST(first_visit_only_adds_unless_the_old_mx_rejects_mail),
+        RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
+        RECORDS_TEST(pins_are_required_only_with_dane),
+        RECORDS_TEST(one_missing_pin_warns_and_no_match_fails),
+        RECORDS_TEST(other_and_unvalidated_records_are_untested),
+        RECORDS_TEST(new_address_waits_one_ttl_for_its_pin))
