@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/dns/dane.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "store/record_json.h"
@@ -23,6 +23,8 @@ struct call {
 	char **records;
 	struct address *lacking;
 	unsigned record_count, lacking_count;
+	bool has_tlsa;
+	uint32_t ttl_s;
 	struct reason refusal;
 	struct address unvalidating;
 	char helo_name[DOMAIN_LENGTH_MAX + 1];
@@ -79,44 +81,40 @@ static const struct field tlsa_request[] = {
 };
 static const struct field tlsa_result[] = {
         LIST_FIELD(struct call, lacking, lacking_count, UINT_MAX, &address_schema),
+        FLAG_FIELD(struct call, has_tlsa),
+        FIELD(FIELD_UINT, struct call, ttl_s, UINT32_MAX),
 };
 
-static bool is_tlsa_for(const ldns_rr *record, const uint8_t pin[PIN_SIZE])
+/* Adds `server` to `call->lacking`, unless it serves the pin. Returns false if it does not answer. */
+static bool check_pin_at(struct dns_client *client, const struct address *server, struct call *call)
 {
-	static const uint8_t parameters[] = {3, 1, 1}; /* DANE-EE, SPKI, SHA-256 (RFC 7218) */
-	const ldns_rdf *data = ldns_rr_rdf(record, sizeof parameters);
+	struct tlsa_name owner = dns_tlsa_name(call->domain);
+	ldns_pkt *response = dns_query_server(client, server, DNS_TCP, owner.text, LDNS_RR_TYPE_TLSA);
+	struct tlsa_set set = {.count = 0};
+	bool has_answered;
 
-	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_TLSA) || data == NULL)
-		return false;
-	for (size_t i = 0; i < sizeof parameters; i++) {
-		if (ldns_rdf2native_int8(ldns_rr_rdf(record, i)) != parameters[i])
-			return false;
+	if (response != NULL &&
+	        dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_CNAME) != NULL) {
+		ldns_pkt_free(response);
+		response = dns_query_uncached(client, owner.text, LDNS_RR_TYPE_TLSA);
 	}
-	return bytes_equal(bytes_of(ldns_rdf_data(data), ldns_rdf_size(data)), bytes_of(pin, PIN_SIZE));
-}
-
-/* Adds `server` to `call->lacking`, unless it serves the pin. */
-static void check_pin_at(struct dns_client *client, const struct address *server, struct call *call)
-{
-	char owner[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
-	ldns_pkt *response;
-	bool has_pin = false;
-
-	snprintf(owner, sizeof owner, "_25._tcp.%s", call->domain);
-	response = dns_query_server(client, server, DNS_TCP, owner, LDNS_RR_TYPE_TLSA);
-	if (response != NULL && ldns_pkt_aa(response)) {
-		for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++)
-			has_pin |= is_tlsa_for(ldns_rr_list_rr(ldns_pkt_answer(response), i), call->pin);
-	}
+	has_answered = response != NULL && ldns_pkt_aa(response);
+	if (has_answered)
+		set = dns_read_tlsa(response);
 	ldns_pkt_free(response);
-	if (!has_pin)
+	call->has_tlsa |= set.count > 0 || set.has_others;
+	if (set.ttl_s > call->ttl_s)
+		call->ttl_s = set.ttl_s;
+	if (!tlsa_set_has(&set, call->pin))
 		*(struct address *)array_add(&call->lacking, &call->lacking_count, sizeof *server) = *server;
+	return has_answered;
 }
 
 static int tlsa_check(const struct worker *worker, struct call *call)
 {
 	struct dns_client client;
 	struct dns_zone zone;
+	bool has_answer = false;
 
 	dns_client_init(&client, worker->config, TLSA_TIMEOUT_MS);
 	if (!dns_find_zone(&client, call->domain, &zone))
@@ -128,10 +126,10 @@ static int tlsa_check(const struct worker *worker, struct call *call)
 			return fail(reason_as_text(reason_about(server->name, client.error)).text);
 		for (unsigned k = 0; k < server->address_count; k++) {
 			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* we may have no IPv6 route */
-				check_pin_at(&client, &server->addresses[k], call);
+				has_answer |= check_pin_at(&client, &server->addresses[k], call);
 		}
 	}
-	return EXIT_SUCCESS;
+	return has_answer ? EXIT_SUCCESS : fail(reason_as_text(client.error).text);
 }
 
 /* --- smtp-check --- */

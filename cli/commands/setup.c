@@ -53,6 +53,8 @@ static void make_argv(const struct cli *cli, bool is_dry_run, const char *argv[S
 	argv[count++] = "--";
 	if (is_dry_run)
 		argv[count++] = "--dry-run";
+	if (cli_option(cli, "--force") != NULL)
+		argv[count++] = "--force";
 	if (cli_option(cli, "--server") != NULL) {
 		argv[count++] = "--server";
 		argv[count++] = cli_option(cli, "--server");
@@ -135,6 +137,9 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_part(part);
 	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
+	if (cli_option(cli, "--force") != NULL &&
+	        (strcmp(part, "mx-key") != 0 || cli_option(cli, "--print") != NULL))
+		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--force");
 	if (cli_option(cli, "--server") != NULL &&
 	        (strcmp(part, "outbound") != 0 || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");

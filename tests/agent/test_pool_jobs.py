@@ -126,8 +126,8 @@ def test_tlsa_check_lists_servers_missing_pin(net, job):
         f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
     )
     host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", CLOSED: None, LOCAL6: f"a A {ONE}"})
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32) == {"lacking": [TWO, CLOSED]}
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32) == {"lacking": [ONE, TWO, CLOSED]}
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32)["lacking"] == [TWO, CLOSED]
+    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32)["lacking"] == [ONE, TWO, CLOSED]
     assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
     assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
     host(net, {ONE: f"a A {ONE}\n{tlsa}"}, parent="luz NS lost.luz")

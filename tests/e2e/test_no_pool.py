@@ -8,12 +8,12 @@ import re
 
 import pytest
 
-from tests.support import schema
+from tests.support import dns_table, dnssec, schema
 from tests.support.community import SECONDS, Community, finding_names
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, POOL, PUBLIC_NETWORK, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=90), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=180), pytest.mark.ordered]
 
 NAMES = ("ana", "luz")
 LUZ = "luz.example"
@@ -165,6 +165,7 @@ def test_mail_from_friends_server_survives_outage(community):
     )
 
 
+@pytest.mark.essential  # the short run includes all steps up to this one
 def test_relay_cannot_leave_while_in_static_mx(community):
     assert f"{static_host(community, 'luz')} (MX for {LUZ}) still points" in community.run(
         "ana", "meshctl leave"
@@ -173,6 +174,82 @@ def test_relay_cannot_leave_while_in_static_mx(community):
     remedy = check_for(community, "luz", "mx_addresses_wrong/draining")["remedy"]
     assert records_in(remedy) == [f"{static_host(community, 'luz')}. A {community['luz'].public}"]
     community.run("ana", "meshctl drain off")
+
+
+# --- DANE ---
+
+
+def follow_table(community):
+    """Does what `meshctl dns` says. Returns the state and type of each row that was not OK."""
+    screen = community["luz"].sh("meshctl dns")
+    community.set_zone(LUZ, dns_table.apply(community.zones[LUZ], screen, LUZ))
+    return [f"{row.state} {row.type}" for row in dns_table.rows(screen, LUZ) if row.state != "OK"]
+
+
+def send_through_ana(community, outcome):
+    """Makes one delivery attempt with empty caches. Returns the message's number, in a list."""
+    sender, route = community.external, f"prohibit {community['luz'].public}"
+    community.registrar.sh("systemctl restart unbound")
+    sender.sh(f"ip route add {route}; systemctl reload postfix")
+    start = len(sender.read("/var/log/mail.log"))
+    sent = community.mail.send(f"marta@{LUZ}")
+    wait_until(outcome, lambda: re.search(outcome, sender.read("/var/log/mail.log")[start:], re.S), SECONDS)
+    sender.sh(f"ip route delete {route}")
+    return sent
+
+
+def assert_verified(community):
+    community.mail.wait(send_through_ana(community, "Verified TLS connection.*status=sent"))
+
+
+def test_dane_domain_needs_one_visit_and_no_pool(community):
+    """The wildcard must not pass for the new host's address."""
+    dnssec.sign_world(community)
+    dnssec.make_postfix_check_dane(community.external)
+    old = (f"_25._tcp.mail TLSA 3 0 1 {'ab' * 32}", f"* A {community['ana'].public}")
+    set_records(community, "luz", *old, has_old_mx=True)
+    check_for(community, "luz", "mx_elsewhere")
+    schema.check("dns", community["luz"].sh("meshctl --json dns"))
+    assert follow_table(community) == ["missing TLSA"] * 2 + ["missing A"] * 2 + ["missing MX", "keep MX"]
+    set_records(community, "luz", old[0], community["luz"].sh("meshctl dns --zone"))
+    community.set_zone(LUZ, re.sub(" ;.*", "", community.zones[LUZ]))
+    check_until_green(community, "luz")
+    assert_verified(community)
+
+
+def test_key_rotation_waits_for_the_tlsa_record(community):
+    ana, command = community["ana"], "meshctl setup mx-key --yes"
+    community.set_zone(LUZ, community.zones[LUZ].replace(" TLSA", " 600 TLSA"))
+    (record,) = re.findall(r"^  (\S+ TLSA .*)", ana.sh(command), re.M)
+    ana.sh(f"touch -d '-61 min' /etc/meshd/{NET}/mx-next.pem")
+    refusal = ana.sh(f"! {command} 2>&1")
+    assert record in refusal and "ana.example" not in refusal
+    community.add_records(LUZ, record.replace(" TLSA", " 600 TLSA"))
+    assert "may have cached" in ana.sh(f"! {command} 2>&1")
+    ana.sh(f"touch -d '-11 min' /etc/meshd/{NET}/mx-next.published; {command}")
+    assert_verified(community)
+
+
+@pytest.mark.remedy("tlsa_mismatch", "tlsa_mismatch/relay")
+def test_forced_key_change_is_reported_until_its_pin_is_published(community):
+    assert f"this relay to: {LUZ}\n" in community["ana"].sh("meshctl setup mx-key --force --yes")
+    assert check_for(community, "luz", "tlsa_mismatch/relay")["member"]["name"] == "ana"
+    assert community["luz"].sh("meshctl status", check=False).startswith("WARNING")
+    sent = send_through_ana(community, "not verified|no matching DANE")
+    community.set_zone(LUZ, re.sub("3 1 1 ....", "3 1 1 0000", community.zones[LUZ].replace(" 600 ", " ")))
+    remedy = check_for(community, "luz", "tlsa_mismatch/")["remedy"]
+    assert community["luz"].sh("meshctl status", check=False).startswith("CRITICAL: the TLSA records")
+    community.add_records(LUZ, *re.findall(r"^  (\S+ TLSA .*)", remedy, re.M))
+    assert follow_table(community) == ["remove TLSA"] * 3 + ["keep MX"]
+    check_until_green(community, "luz")
+    assert_verified(community)
+    community.set_zone(LUZ, re.sub(".* TLSA .*\n", "", community.zones[LUZ]))
+    community.registrar.sh("systemctl restart unbound")
+    community.external.sh("systemctl reload postfix; postqueue -f")
+    community.mail.wait(sent)
+
+
+# --- A pool ---
 
 
 def test_the_move_to_a_pool_loses_no_mail(community):
