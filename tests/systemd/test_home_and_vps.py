@@ -19,7 +19,7 @@ import pytest
 
 from tests.package.member import SECONDS, Member, records_in, step
 from tests.package.system import add_resolved, clear_host_config
-from tests.support import acme, dnssec, mta_sts, sandbox, smtp
+from tests.support import acme, dns_table, dnssec, mta_sts, sandbox, smtp
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, provider_hostname, mailbox_messages
@@ -219,20 +219,23 @@ def test_replace_the_vps(story):
     shutil.copy(old.path("/root/vps.tar"), saved)
     old.sh("systemctl stop 'meshd@*' 'tinc@*'")  # as a shutdown would
     old.shut_down()
+    home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: during the move\n\n")
     new = Vps(story, 23)
+    zone = story.zones[DOMAIN].replace(f"ip4:{old.public}", f"ip4:{new.public} ip4:{old.public}")
+    story.set_zone(DOMAIN, zone)  # step 1
+    story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     new.log_in()
     shutil.copy(saved, new.path("/root"))
-    assert "Done." in story.run(step("## 1.", GUIDE) + step("## 2.", GUIDE))
+    assert "Done." in story.run(step("## 2.", GUIDE) + step("## 3.", GUIDE))
     new.type_until("meshctl status", "luz is not connected", "meshctl key")
     home.type_until("meshctl status", "vps is not connected", "meshctl friend add")
 
-    story.run(step("## 3.", GUIDE))
+    story.run(step("## 4.", GUIDE))
     wait_until("it reconnects", lambda: "not connected" not in home.type("meshctl members"), SECONDS, 2)
-    check, setup = step("## 4.", GUIDE)
-    (record,) = records_in(home.type_until(check[1], f" A {new.public}"))
-    story.set_zone(DOMAIN, re.sub(rf".* A {old.public}", record, story.zones[DOMAIN]))
-    story.run([setup])
-    story.set_zone(DOMAIN, story.zones[DOMAIN].replace(f" ip4:{old.public}", ""))
+    wait_until("the queue is empty", lambda: not home.sh("postqueue -f; postqueue -j"), SECONDS, 5)
+    assert "Received-SPF: pass" in story.wait_for_message("during the move")
+    story.set_zone(DOMAIN, dns_table.apply(zone, story.run(step("## 5.", GUIDE)), DOMAIN))
+    assert old.public not in story.zones[DOMAIN]
 
     story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     write(story, MARTA, "moved")
