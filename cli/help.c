@@ -82,20 +82,6 @@ static void print_noun(const char *noun)
 	}
 }
 
-/* Lists the commands that a new user needs, in the order they are first run. */
-static void print_getting_started(void)
-{
-	static const char *const names[][2] = {
-	        {"init", ""}, {"friend", "add"}, {"domain", "add"}, {"setup", ""}, {"status", ""}};
-
-	print_title(_("Getting started:"));
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-		const struct command *command = command_find(names[i][0], names[i][1]);
-
-		print_entry(command->name, NULL, command->summary);
-	}
-}
-
 void help_print_list(const char *noun)
 {
 	if (noun != NULL) {
@@ -103,7 +89,7 @@ void help_print_list(const char *noun)
 		return;
 	}
 	printf("%s meshctl %s\n", _("usage:"), _("[OPTION]... COMMAND [ARGUMENT]..."));
-	print_getting_started();
+	printf("\n%s\n", _("To get started, run \"meshctl init\". Each command names the next one."));
 	for (enum command_group group = 0; group < GROUP_HIDDEN; group++) {
 		print_title(_(group_titles[group]));
 		for (const struct command *command = command_table; command->name != NULL; command++) {

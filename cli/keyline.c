@@ -131,20 +131,41 @@ static bool continues_key(unsigned position, struct bytes seen, const char *toke
 	       seen.data[seen.length - 1] != '=';
 }
 
-/* Undoes line wrapping and ">" quoting, and leaves single spaces between fields. Drops what does not fit. */
-static void unwrap(const char *text, char out[KEYLINE_BYTES_MAX])
+/*
+ * Returns true if a line break before `rest`, the remaining text, may have split field `position`. A last
+ * word after a complete pool name is more likely a greeting than the end of that name.
+ */
+static bool may_be_split(unsigned position, struct bytes seen, const char *rest)
+{
+	return position != AT_POOL || strpbrk(rest, " \n.") != NULL ||
+	       domain_check((const char *)seen.data, seen.length) != RESULT_OK;
+}
+
+/*
+ * Undoes line wrapping and ">" quoting, and leaves single spaces between fields. Drops what does not fit.
+ * `splits` has a bit for each line break outside a key, lowest first: 1 if the break is inside a field.
+ */
+static void unwrap(const char *text, unsigned splits, char out[KEYLINE_BYTES_MAX])
 {
 	static const char separators[] = " \t\r\n>";
 	size_t used = 0, field_start = 0;
 	unsigned position = AT_MAGIC;
 
-	for (text += strspn(text, separators); *text != '\0'; text += strspn(text, separators)) {
+	for (size_t gap; text[gap = strspn(text, separators)] != '\0';) {
+		bool follows_break = strcspn(text, "\r\n") < gap;
+		struct bytes seen = bytes_of(out + field_start, used - field_start);
+
+		text += gap;
 		size_t length = strcspn(text, separators);
+		bool is_joined = used == 0 || continues_key(position, seen, text, length);
 
 		if (used + length + sizeof " " > KEYLINE_BYTES_MAX)
 			break;
-		if (used > 0 && !continues_key(position, bytes_of(out + field_start, used - field_start),
-		                        text, length)) {
+		if (!is_joined && follows_break && may_be_split(position, seen, text)) {
+			is_joined = splits & 1;
+			splits >>= 1;
+		}
+		if (!is_joined) {
 			out[used++] = ' ';
 			field_start = used;
 			position++;
@@ -163,13 +184,13 @@ static bool is_printable_ascii(const char *text)
 	return *text == '\0';
 }
 
-struct keyline_error keyline_parse(const char *pasted, struct keyline *out)
+static struct keyline_error parse_with_splits(const char *pasted, unsigned splits, struct keyline *out)
 {
 	char text[KEYLINE_BYTES_MAX];
 	struct line line;
 
 	*out = (struct keyline){0};
-	unwrap(pasted, text);
+	unwrap(pasted, splits, text);
 	if (!is_printable_ascii(text))
 		return (struct keyline_error){
 		        _("key line"), _("not printable ASCII. Copy it again as plain text")};
@@ -186,6 +207,18 @@ struct keyline_error keyline_parse(const char *pasted, struct keyline *out)
 	if (line.count > POSITIONS)
 		return (struct keyline_error){_("key line"), _("unexpected text after the last field")};
 	return (struct keyline_error){NULL, NULL};
+}
+
+/* Mail clients wrap between fields, but terminals wrap anywhere, so try both readings of each line break. */
+struct keyline_error keyline_parse(const char *pasted, struct keyline *out)
+{
+	enum { BREAKS_MAX = 6 }; /* outside the keys; enough for a terminal with 30 columns */
+
+	for (unsigned splits = 0; splits < 1U << BREAKS_MAX; splits++) {
+		if (parse_with_splits(pasted, splits, out).what == NULL)
+			return (struct keyline_error){NULL, NULL};
+	}
+	return parse_with_splits(pasted, 0, out);
 }
 
 struct vpn_key_text vpn_key_text(const struct vpn_key *key)

@@ -40,7 +40,7 @@ struct keyline_error {
 	const char *what;  /* what is wrong with the field, or NULL if the line is valid */
 };
 
-/* Parses a pasted key line, even if a mail client wrapped it or quoted it with ">". */
+/* Parses a pasted key line, even if a terminal or mail client wrapped it or quoted it with ">". */
 struct keyline_error keyline_parse(const char *pasted, struct keyline *out);
 
 /* Writes the line as a string without a newline. `line` must be one that keyline_parse() could return. */

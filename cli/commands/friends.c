@@ -24,8 +24,21 @@
 
 /* A pasted key line may span several lines, so keep reading until input pauses for this long. */
 enum { PASTE_PAUSE_MS = 300 };
+enum { PASTE_HINT_MS = 2000 }; /* then explain why we are still reading */
 
 /* --- Adding by key line --- */
+
+/* Returns true if `text` has the start of a key line, but not a whole, valid one. */
+static bool is_partial(const char *text)
+{
+	struct keyline line;
+
+	if (paste_parse_key_line(text, &line).what != NULL)
+		return paste_has_key_line(text);
+	struct address managed = vpn_address_of(line.key);
+
+	return line.vpn_key.length == 0 && address_compare(&line.address, &managed) == 0;
+}
 
 void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 {
@@ -43,8 +56,14 @@ void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 		snprintf(text + used, PASTE_BYTES_MAX - used, "%.*s", (int)length, piece);
 		if (!is_terminal && used + (size_t)length >= PASTE_BYTES_MAX)
 			break; /* a pipe may never end */
-		if (piece[length - 1] == '\n' && poll(&input, 1, PASTE_PAUSE_MS) <= 0)
+		if (piece[length - 1] != '\n' || poll(&input, 1, PASTE_PAUSE_MS) > 0)
+			continue;
+		/* A terminal holds back the last part of a wrapped line until the user presses Enter. */
+		if (!is_terminal || length == 1 || !is_partial(text))
 			break;
+		if (poll(&input, 1, PASTE_HINT_MS) <= 0)
+			fprintf(stderr, "\n%s\n",
+			        _("Paste the rest of the key line, if any, and press Enter."));
 	}
 	tcflush(STDIN_FILENO, TCIFLUSH); /* discard an unterminated last line */
 }

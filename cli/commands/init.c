@@ -16,6 +16,7 @@
 #include "cli/autodetect.h"
 #include "cli/commands/friends.h"
 #include "cli/config_edit.h"
+#include "cli/paste.h"
 #include "cli/script.h"
 #include "cli/tls_key.h"
 #include "cli/vpn.h"
@@ -198,7 +199,7 @@ static int next_option(const struct cli *cli, const struct option_table *table, 
 
 static enum exit_status parse_options(const struct cli *cli, struct answers *answers)
 {
-	const char *word;
+	const char *word, *previous = "";
 	struct option_table table;
 	char pasted[PASTE_BYTES_MAX] = "";
 	size_t size;
@@ -210,7 +211,11 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 	build_option_table(&table);
 	optind = 0;
 	while (status == EXIT_OK && (option = next_option(cli, &table, &word)) != -1) {
-		if (option == NO_OPTION)
+		if (option == NO_OPTION && strcmp(previous, "--name") == 0 && !paste_has_key_line(optarg))
+			status = fail_as(ERROR_INVALID_VALUE, "", _("invalid name \"%s %s\": %s"),
+			        answers->values[ASK_NAME], optarg,
+			        member_name_error_text(MEMBER_NAME_BAD_CHARACTER));
+		else if (option == NO_OPTION)
 			snprintf(pasted + strlen(pasted), sizeof pasted - strlen(pasted), "%s ", optarg);
 		else if (option == OPTION_YES)
 			answers->is_approved = true;
@@ -231,6 +236,7 @@ static enum exit_status parse_options(const struct cli *cli, struct answers *ans
 		else
 			status = fail_as(ERROR_USAGE, _("See meshd.conf(5) for the available settings."),
 			        _("init has no option \"%s\""), word);
+		previous = word;
 	}
 	MEMORY(fclose(extra) == 0);
 	for (unsigned i = (unsigned)optind - 1; i < cli->argc; i++) /* the words after "--" */

@@ -29,7 +29,13 @@ static bool parse_pin(struct parser *p, const char *text, uint8_t out[PIN_SIZE])
 
 static bool set_name(struct parser *p)
 {
-	return parse_name(p, p->fields[1], p->settings->name);
+	char name[2 * MEMBER_NAME_BYTES];
+
+	if (p->field_count == 2)
+		return parse_name(p, p->fields[1], p->settings->name);
+	snprintf(name, sizeof name, "%.30s %.30s%s", p->fields[1], p->fields[2],
+	        p->field_count > 3 ? " ..." : "");
+	return reject_detail(p, CONFIG_BAD_NAME, name, MEMBER_NAME_BAD_CHARACTER);
 }
 
 static bool set_vpn_address(struct parser *p)
@@ -346,7 +352,7 @@ static const struct setting {
 	unsigned max_values;
 	enum repetition repetition;
 } known_settings[] = {
-        {"name", set_name, 1, ONCE},
+        {"name", set_name, LINE_FIELDS_MAX - 2, ONCE},
         {"vpn_address", set_vpn_address, 1, ONCE},
         {"public_address", set_public_address, 2, REPEATABLE},
         {"pool", set_pool, 1, REPEATABLE},

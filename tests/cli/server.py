@@ -65,7 +65,7 @@ class Server:
     def commands(self):
         """Returns the names that --help lists, such as "status" and "friend add"."""
         names = re.findall(r"^  ([a-z].{18})", self.ok("--help"), re.MULTILINE)
-        return list(dict.fromkeys(name.strip() for name in names))
+        return [name.strip() for name in names]
 
     def init(self, *options, name="luz", address="10.66.0.21"):
         identity = ["--name", name, "--vpn-address", address]

@@ -68,6 +68,25 @@ def test_key_line_may_be_wrapped_and_quoted(server, key_line_of):
     assert server.read("friends") == friends_entry(line)
 
 
+@pytest.mark.parametrize("width", [14, 40, 72, 74, 75, 80, 84, 88, 93, 96])
+def test_key_line_may_be_wrapped_inside_any_field(blank, key_line_of, width):
+    line = key_line_of("ana")[:-1] + "mx.libre.example"
+    blank.init("\r\n".join(line[at : at + width].strip() for at in range(0, len(line), width)) + "\nthanks")
+    assert blank.read("friends") == friends_entry(line)
+    assert blank.ok("config", "get", "pool") == "mx.libre.example\n"
+
+
+def test_waits_for_enter_after_a_wrapped_paste(server, key_line_of):
+    line = key_line_of("ana")
+    with Terminal([server.meshctl, "--prefix", server.prefix, "friend", "add", "--deny"]) as terminal:
+        terminal.read_until("Paste")
+        terminal.type(f"{line[:80]}\n{line[80:]}")
+        terminal.read_until("Paste the rest")
+        terminal.type("\n")
+        terminal.read_until("is now your friend")
+    assert server.read("friends") == friends_entry(line)
+
+
 def test_reports_truncated_key(server, key_line_of):
     magic, name, key, *rest = key_line_of("ana").split()
     assert "KEY: it is truncated" in server.refuses("friend", "add", magic, name, key[:-1], *rest)

@@ -107,7 +107,7 @@ def test_init_discards_text_pasted_after_key_line(blank, key_line_of, rest):
 def test_init_creates_nothing_after_a_damaged_key_line(blank):
     with init_at_a_terminal(blank) as terminal:
         terminal.read_until("Otherwise, press Enter:")
-        terminal.type("correomesh1 ana\n")
+        terminal.type("correomesh1 ana\n\n")
         terminal.read_until("the whole line")
     assert not blank.etc.exists()
 
@@ -137,6 +137,8 @@ def test_init_never_replaces_a_key(server):
     [
         (["--vpn-address", "10.66.0.300"], "is not a valid host IP address"),
         (["--vpn-address", "10.66.0.21", "--name="], "needs a name"),
+        (["--name", "my vps"], 'invalid name "my vps"'),
+        (["--name", "my", "vps"], 'invalid name "my vps"'),
         (["--colour", "red"], 'no option "--colour"'),
         (["--na", "luz"], 'no option "--na"'),
         (["-xy"], 'no option "-xy"'),

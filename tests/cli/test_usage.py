@@ -10,8 +10,9 @@ from tests.support.build import SOURCE
 from tests.support.languages import translated
 
 
-def test_help_begins_with_the_commands_for_a_new_user(blank):
-    assert blank.commands()[:5] == ["init", "friend add", "domain add", "setup", "status"]
+def test_help_points_to_init_and_lists_each_command_once(blank):
+    assert "meshctl init" in blank.ok("--help").splitlines()[2]
+    assert len(set(blank.commands())) == len(blank.commands())
 
 
 def test_each_command_has_help_with_examples(blank):
