@@ -23,9 +23,14 @@ static time_t modified_s(const struct paths *paths, const char *name)
 	return stat(path_join(paths->etc, name).text, &status) == 0 ? status.st_mtime : 0;
 }
 
+bool backup_age_is_known(const struct paths *paths)
+{
+	return modified_s(paths, BACKUP_DATE_FILE) != 0;
+}
+
 bool backup_age_record(const struct paths *paths)
 {
-	bool is_first = modified_s(paths, BACKUP_DATE_FILE) == 0;
+	bool is_first = !backup_age_is_known(paths);
 	int fd = open(path_join(paths->etc, BACKUP_DATE_FILE).text,
 	        O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 
@@ -64,8 +69,7 @@ static bool may_have_backup(const struct paths *paths)
 {
 	time_t created_s = modified_s(paths, IDENTITY_FILE);
 
-	return modified_s(paths, BACKUP_DATE_FILE) != 0 ||
-	       (created_s != 0 && created_s < time(NULL) - INITIAL_SETUP_S);
+	return backup_age_is_known(paths) || (created_s != 0 && created_s < time(NULL) - INITIAL_SETUP_S);
 }
 
 enum exit_status backup_age_watch(struct cli *cli, enum exit_status (*command)(struct cli *cli))

@@ -15,6 +15,9 @@
  */
 bool backup_age_record(const struct paths *paths);
 
+/* Returns true if a backup has been recorded. */
+bool backup_age_is_known(const struct paths *paths);
+
 /* Removes the record, for when the first backup fails. */
 void backup_age_forget(const struct paths *paths);
 

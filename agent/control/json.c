@@ -472,6 +472,18 @@ static void add_listings(json_t *object, const struct core *core, const char *do
 	set(object, "listings", list);
 }
 
+/* Adds the next required step, and the optional ones. meshctl adds "backup". */
+static void add_setup(json_t *object, const struct node_view *node)
+{
+	bool is_home = node->domain_count > 0;
+	json_t *missing = json_object();
+
+	set_optional_text(object, "setup_step", setup_step_names[node->health.step]);
+	set_flag(missing, "outbound", is_home && node->has_exit_offer && node->settings->exit_count == 0);
+	set_flag(missing, "alerts", is_home && !settings_want_alerts(node->settings));
+	set(object, "still_missing", missing);
+}
+
 json_t *json_status(const struct instance *instance)
 {
 	const struct core *core = instance->core;
@@ -486,6 +498,7 @@ json_t *json_status(const struct instance *instance)
 
 	set_text(object, "state", health_state_names[node.health.state]);
 	set(object, "cause", finding_object(core, &node, node.health.cause));
+	add_setup(object, &node);
 	set(object, "domains", domains);
 	set(object, "warnings", warnings);
 	set(object, "pending_tests", pending_tests(node.check_round));

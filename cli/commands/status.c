@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/backup_age.h"
 #include "cli/commands/query.h"
 #include "cli/control_client.h"
 #include "cli/facts.h"
@@ -46,6 +47,8 @@ static enum exit_status report_status(const struct cli *cli, render_fn *render, 
 	/* With --prefix, the configuration does not describe this machine. */
 	if (geteuid() == 0 && cli->paths.prefix[0] == '\0')
 		json_object_set_new(view, "facts", facts_gather(cli, view, FACTS_QUICK, false));
+	json_object_set_new(field_object(view, "still_missing"), "backup",
+	        json_boolean(!backup_age_is_known(&cli->paths)));
 	status = status_exit_status(view);
 	if (cli->is_explained)
 		annotate_status(view);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/checklist.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
@@ -77,21 +78,33 @@ static json_t *state_description_new(const json_t *view, bool is_healthy)
 		return json_sprintf(_("%s is relaying for friends%s"), name, but);
 	if (field_equals(view, "state", "publishing"))
 		return json_sprintf(_("%s is publishing the pool%s"), name, but);
-	if (field_equals(view, "state", "unconfigured"))
+	if (checklist_is_only_concern(view))
 		return json_sprintf(_("%s is not set up yet"), name);
 	return json_sprintf(_("%s needs attention"), name);
+}
+
+/* A setup step must not take the headline from a problem. */
+static json_t *description_new(const json_t *view, bool is_healthy)
+{
+	bool is_setup = checklist_is_only_concern(view);
+	struct finding_text cause = finding_text_new(view, field_object(view, "cause"));
+	json_t *description = is_setup ? checklist_headline_new(view) : NULL;
+
+	if (description == NULL && cause.headline[0] != '\0' && (is_setup || !checklist_is_open(view)))
+		description = json_string(cause.headline);
+	finding_text_free(&cause);
+	return description != NULL ? description : state_description_new(view, is_healthy);
 }
 
 json_t *status_headline_new(const json_t *view)
 {
 	enum exit_status status = status_exit_status(view);
-	struct finding_text cause = finding_text_new(view, field_object(view, "cause"));
-	json_t *state = state_description_new(view, status == EXIT_OK);
-	json_t *headline = json_sprintf("%s: %s", severity_word(status),
-	        cause.headline[0] != '\0' ? cause.headline : json_string_value(state));
+	json_t *description = description_new(view, status == EXIT_OK);
+	json_t *headline =
+	        json_sprintf("%s: %s", checklist_is_only_concern(view) ? _("SETUP") : severity_word(status),
+	                json_string_value(description));
 
-	json_decref(state);
-	finding_text_free(&cause);
+	json_decref(description);
 	return headline;
 }
 

@@ -5,6 +5,7 @@
  */
 #include "cli/facts.h"
 #include "cli/i18n.h"
+#include "cli/render/checklist.h"
 #include "cli/render/dns.h"
 #include "cli/render/exit.h"
 #include "cli/render/finding_text.h"
@@ -320,9 +321,28 @@ static void print_status(FILE *out, const json_t *view, bool has_summary)
 	print_pool_migration(out, view);
 }
 
+/* Problems come first, so that the screen ends with the next step. */
+static void print_setup(FILE *out, const json_t *view)
+{
+	print_headline(out, view);
+	print_other_findings(out, view, true);
+	print_checklist(out, view);
+	print_summary(out, view);
+	print_outage(out, view);
+	print_other_findings(out, view, false);
+	print_pool_migration(out, view);
+	print_next_step(out, view);
+}
+
 void render_status(FILE *out, const json_t *view)
 {
+	if (checklist_is_open(view)) {
+		print_setup(out, view);
+		return;
+	}
 	print_status(out, view, !field_equals(view, "state", "failing"));
+	if (status_exit_status(view) == EXIT_OK)
+		print_optional_steps(out, view);
 }
 
 /* --- The details that `why` adds --- */

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/web/page.h"
 
+#include <stdlib.h>
+
 #include "cli/i18n.h"
 #include "cli/net_option.h"
 #include "cli/render/age.h"
+#include "cli/render/checklist.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
@@ -16,6 +19,7 @@
 #include "cli/web/page_outbound.h"
 #include "cli/web/page_relays.h"
 #include "cli/web/tone.h"
+#include "proto/util/assert.h"
 
 enum {
 	REFRESH_S = 30,
@@ -104,6 +108,20 @@ static void write_finding(
 		html(out, "<pre>%s</pre>", text.remedy);
 	html(out, "</div>\n");
 	finding_text_free(&text);
+}
+
+static void write_checklist(FILE *out, const json_t *status)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *screen = open_memstream(&text, &size);
+
+	MEMORY(screen != NULL);
+	print_checklist(screen, status);
+	print_next_step(screen, status);
+	MEMORY(fclose(screen) == 0);
+	html(out, "<section id='setup'><pre>%s</pre></section>\n", text);
+	free(text);
 }
 
 static void write_findings(FILE *out, const json_t *status)
@@ -240,7 +258,10 @@ void page_write(FILE *out, const json_t *answers)
 
 	write_header(out, status);
 	write_outage(out, status);
-	write_findings(out, status);
+	if (checklist_is_only_concern(status))
+		write_checklist(out, status);
+	else
+		write_findings(out, status);
 	if (is_home) {
 		page_write_mail_path(out, status);
 		page_write_relay_week(out, status);

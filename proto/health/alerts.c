@@ -266,6 +266,8 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 	for (unsigned i = 0; i < alerts->count; i++)
 		alerts->list[i].is_failing = false;
 	for (unsigned i = 0; i < checks->count; i++) {
+		if (checks->list[i].step != SETUP_NONE && checks->list[i].state == EVIDENCE_BROKEN)
+			continue; /* no mail depends on the relays yet */
 		if (checks->list[i].state == EVIDENCE_BROKEN)
 			note_failing(alerts, ctx, checks->list[i].domain);
 		else if (should_alert(&checks->list[i].diagnosis))

@@ -12,6 +12,7 @@
 #include "proto/health/relay_health.h"
 #include "proto/health/static_mx.h"
 #include "proto/membership/relay_selection.h"
+#include "proto/relay/persist.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -742,6 +743,70 @@ static bool is_pool_ready(const struct path *path)
 	       mx_guard_before_change(path->ctx, path->inputs, path->mx).code == FINDING_NONE;
 }
 
+/* --- New domains (setup_step.h) --- */
+
+static const struct field mark_fields[] = {FIELD(FIELD_STRING, struct domain_name, text, 0)};
+static const struct schema mark_schema = {SCHEMA(struct domain_name, mark_fields)};
+
+void path_checks_restore(struct path_checks *checks, struct bytes value)
+{
+	struct domain_name domain = {""};
+	struct path_check *check;
+
+	if (!persist_decode(value, &mark_schema, &domain))
+		return;
+	check = array_insert(&checks->list, &checks->count,
+	        sorted_lower_bound(checks->list, checks->count, sizeof *check, domain.text, by_name),
+	        sizeof *check);
+	finding_set_name(check->domain, domain.text);
+	check->is_new = true;
+}
+
+static void set_new(struct path_check *check, struct context *ctx, bool is_new)
+{
+	if (is_new == check->is_new)
+		return;
+	struct domain_name domain = domain_name_of(text_bytes(check->domain));
+
+	check->is_new = is_new;
+	if (is_new)
+		persist_put(ctx, PERSIST_NEW_DOMAIN, text_bytes(domain.text), &mark_schema, &domain);
+	else
+		persist_delete(ctx, PERSIST_NEW_DOMAIN, text_bytes(domain.text));
+}
+
+/* One relay that has delivered real mail is enough, since another may never be reached. */
+static bool has_worked(const struct path *path, const struct path_check *check)
+{
+	bool has_delivered = false;
+
+	for (unsigned i = 0; i < path->serving_count; i++)
+		has_delivered |= path->serving[i].is_in_dns && path->serving[i].has_recent_outside_mail;
+	if (domain_has_split_horizon(path->ctx, path->inputs, path->domain))
+		return true; /* the relays see our MX, and we never will */
+	return mx_points_to_us(path) &&
+	       (has_delivered || check->stages[STAGE_REACHABILITY].state == EVIDENCE_VERIFIED);
+}
+
+static enum setup_step find_step(const struct path *path, const struct path_check *check)
+{
+	if (!check->is_new || !setup_expects(path->inputs->members, path->mx, &check->diagnosis))
+		return SETUP_NONE;
+	/* The diagnosis covers only one stage, and another may have a real problem. */
+	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++) {
+		struct finding finding = stage_checks[stage].diagnose(path);
+
+		if (finding_state(finding.code) == EVIDENCE_BROKEN &&
+		        !setup_expects(path->inputs->members, path->mx, &finding))
+			return SETUP_NONE;
+	}
+	if (check->stages[STAGE_RELAYS].state != EVIDENCE_VERIFIED)
+		return path->ctx->settings->friend_count == 0 ? SETUP_FRIEND : SETUP_RELAY;
+	return mx_points_to_us(path) ? SETUP_MESSAGE : SETUP_DNS;
+}
+
+/* --- All domains --- */
+
 /* Points `path` at a local domain. A relay counts as in DNS only if that domain's MX resolves to it. */
 static void select_domain(struct path *path, const char *domain)
 {
@@ -768,7 +833,7 @@ static void send_refresh(struct context *ctx, const struct path *path)
 }
 
 /* Rebuilds the list from the configured domains. Domains that remain keep their state. */
-static void apply_settings(struct path_checks *checks, const struct context *ctx)
+static void apply_settings(struct path_checks *checks, struct context *ctx)
 {
 	const struct settings *settings = ctx->settings;
 	struct path_check *list = allocate(settings->domain_count + 1, sizeof *list);
@@ -776,10 +841,16 @@ static void apply_settings(struct path_checks *checks, const struct context *ctx
 	for (unsigned i = 0; i < settings->domain_count; i++) {
 		const struct path_check *known = path_checks_get(checks, settings->domains[i].text);
 
-		if (known != NULL)
+		if (known != NULL) {
 			list[i] = *known;
-		else
-			finding_set_name(list[i].domain, settings->domains[i].text);
+			continue;
+		}
+		finding_set_name(list[i].domain, settings->domains[i].text);
+		set_new(&list[i], ctx, checks->generation != 0);
+	}
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (!settings_claims(settings, checks->list[i].domain))
+			set_new(&checks->list[i], ctx, false);
 	}
 	free(checks->list);
 	checks->list = list;
@@ -813,6 +884,9 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		check->is_pool_ready = check->is_static && is_pool_ready(&path);
 		if (update_diagnosis(check, ctx, diagnose(&path, check->stages)))
 			checks->generation++;
+		if (check->is_new && has_worked(&path, check))
+			set_new(check, ctx, false);
+		check->step = find_step(&path, check);
 		if (update_mx(check, path.mx))
 			mx_has_changed = true;
 		update_mx_works(check, &path);

@@ -6,7 +6,7 @@
  *
  * The checks start no jobs; they only read the state of other modules (inputs.h).
  *
- * Effects: REFRESH to our relays when a local domain's MX changes (SPEC 6.4).
+ * Effects: EFFECT_PERSIST, and REFRESH to our relays when a local domain's MX changes (SPEC 6.4).
  * Log events: EVENT_HEALTH_OK, EVENT_HEALTH_FAILED.
  * No I/O, clock or global state. Aborts when out of memory.
  */
@@ -15,6 +15,9 @@
 #include "proto/health/answer_audit.h"
 #include "proto/health/finding.h"
 #include "proto/health/inputs.h"
+#include "proto/health/setup_step.h"
+
+#define PERSIST_NEW_DOMAIN "new-domain "
 
 struct path_check {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -27,6 +30,8 @@ struct path_check {
 	bool has_mx;               /* a lookup has succeeded, and `mx` is set */
 	bool is_static;            /* `mx` is a static MX (static_mx.h) */
 	bool is_pool_ready;        /* our name in the first pool can now replace the static MX */
+	bool is_new;               /* added while meshd was running, and has not worked yet; persisted */
+	enum setup_step step;      /* SETUP_NONE unless `diagnosis` is just the next step */
 };
 
 /* Zero-initialize before use. */
@@ -41,6 +46,9 @@ struct path_checks {
 
 /* Frees the contents of `checks`. */
 void path_checks_fini(struct path_checks *checks);
+
+/* Restores a record of the kind PERSIST_NEW_DOMAIN. Call this before path_checks_run(). */
+void path_checks_restore(struct path_checks *checks, struct bytes value);
 
 /* Returns the check of a local domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);

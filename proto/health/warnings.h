@@ -19,12 +19,13 @@
 struct warnings {
 	struct finding *list; /* warnings about this server come first */
 	unsigned count;
-	unsigned hidden_count; /* further entries in `list`, which another finding explains */
+	unsigned hidden_count;    /* further entries in `list`, which another finding explains */
+	bool awaits_first_friend; /* we had no friends, and none has connected since */
 	struct health_timer timer;
 };
 
 enum health_state {
-	HEALTH_UNCONFIGURED,    /* no local domain, no route, not a publisher */
+	HEALTH_UNCONFIGURED,    /* no role, or the MX of a new domain is not set yet */
 	HEALTH_PUBLISHING,      /* only a publisher */
 	HEALTH_RELAYING,        /* a relay without local domains */
 	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
@@ -37,10 +38,11 @@ enum health_state {
 struct health_summary {
 	enum health_state state;
 	/*
-	 * The finding behind HEALTH_UNTESTED or HEALTH_FAILING, or FINDING_LEAVING; otherwise NULL. Valid
-	 * until the next check.
+	 * The finding behind HEALTH_UNTESTED, HEALTH_FAILING or `step`, or FINDING_LEAVING; otherwise NULL.
+	 * Valid until the next check.
 	 */
 	const struct finding *cause;
+	enum setup_step step;
 };
 
 /* Frees the contents of `warnings`. */

@@ -47,6 +47,7 @@ struct mx_status {
 	char *host;                /* the owner's MX host, else the least preferred one, else "" */
 	uint16_t preference;       /* MX preference of `host` */
 	bool is_static;            /* there is an owner, but none of its MX hosts is in a pool */
+	bool names_a_key;          /* the first label of some MX host looks like a KEY16, known or not */
 	unsigned record_count;
 	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;

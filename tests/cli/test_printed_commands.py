@@ -23,6 +23,7 @@ PROSE = re.compile(
 
 # Sample values for placeholders. All other placeholders are replaced with a domain name.
 SAMPLES = {
+    "(?<=alert_to )(ADDRESS|DIRECCIÓN)": "nico@outside.example",
     "ADDRESS|DIRECCIÓN": "203.0.113.5",
     "PORT|PUERTO|N|MESSAGES|MENSAJES|MIB": "2600",
     "COMMAND": "status",

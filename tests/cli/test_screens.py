@@ -275,7 +275,7 @@ def test_screen_fields_cannot_inject_commands_or_lines(render):
             return [injected(item) for item in value]
         return f"{value};EVIL\nEVIL" if isinstance(value, str) else value
 
-    codes = {"code", "detail", "state", "status", "stage", "step", "route_state"}
+    codes = {"code", "detail", "state", "status", "stage", "step", "setup_step", "route_state"}
     for _, command, result in views():
         screen = render(command, injected(result))
         if command == "status":

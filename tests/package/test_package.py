@@ -72,7 +72,7 @@ def test_init_starts_the_unit(debian):
         "meshctl --net libre init --yes --name ana --vpn-address 10.66.0.11 --public-address 203.0.113.11 "
         "--pool mx.libre.example --test-networks 203.0.113.0/24"
     )
-    assert "ana is not set up yet" in debian.sh("meshctl status")
+    assert "next   Exchange key lines" in debian.sh("meshctl status")
     assert debian.sh(f"systemctl is-enabled {UNIT}") == "enabled\n"
 
 

@@ -40,7 +40,10 @@ def test_page_markup(site):
     site.answers["queue"] = [{"domain": f"{name}.example", "count": 1} for name in "abcdefghi"]
     site.answers["log"] = [{"event": "warning_raised", "cause": name} for name in "abcdefghijk"]
     add("many queues and events")
-    site.answers = {**dict.fromkeys(site.answers, []), "status": {"name": "luz", "state": "unconfigured"}}
+    site.answers = {
+        **dict.fromkeys(site.answers, []),
+        "status": {"name": "luz", "state": "unconfigured", "setup_step": "domain"},
+    }
     pages.append(markup(site))
     screens.append(("a new server", pages[-1]))
     site.answers["status"]["domains"] = [{"domain": "luz.example"}]

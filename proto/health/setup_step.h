@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Distinguishes unfinished setup from failure.
+ *
+ * A domain is marked as new when it is added, and loses the mark when it first works. Only a marked domain
+ * can be in setup, so a restore or lost state turns setup into a failure, never the reverse.
+ *
+ * No state, no effects.
+ */
+#pragma once
+
+#include "proto/health/finding.h"
+#include "proto/health/inputs.h"
+
+/* What the operator has to do next, in the usual order. */
+enum setup_step {
+	SETUP_NONE,      /* setup is finished, or something is wrong */
+	SETUP_FRIEND,    /* exchange key lines */
+	SETUP_DOMAIN,    /* add a domain, or choose another role */
+	SETUP_RELAY,     /* connect to a relay that may carry our mail */
+	SETUP_DNS,       /* publish the MX record */
+	SETUP_MESSAGE,   /* wait for test messages, or for mail from outside */
+	SETUP_FIRST_USE, /* a relay without domains: wait for a friend to use it */
+	SETUP_STEPS
+};
+
+/* Stable names, for JSON. SETUP_NONE has "". */
+extern const char *const setup_step_names[SETUP_STEPS];
+
+/* Returns true if `finding` is normal for a new domain and puts no mail at risk. `mx` may be NULL. */
+bool setup_expects(const struct members *members, const struct mx_status *mx, const struct finding *finding);
+
+/* Returns true if an allowed friend without domains, such as the operator's own VPS, offers an exit. */
+bool setup_has_exit_offer(const struct settings *settings, const struct members *members);

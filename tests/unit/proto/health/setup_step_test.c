@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * What counts as unfinished setup, and what must not (cluster.h).
+ */
+#include "tests/unit/support/unit.h"
+
+#include "tests/unit/support/cluster.h"
+
+static const struct mx_record old_mx = {10, "mail.luz.test"};
+
+#define assert_summary(node, wanted_state, wanted_step)                                                      \
+	do {                                                                                                 \
+		cluster_run(60);                                                                             \
+		assert_int_equal(cluster_view(node).health.state, wanted_state);                             \
+		assert_int_equal(cluster_view(node).health.step, wanted_step);                               \
+	} while (0)
+
+static void add_new_domain(void)
+{
+	cluster.world.mx[0] = old_mx;
+	cluster.nodes[LUZ].settings.domain_count = 0;
+	cluster_start();
+	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_DOMAIN);
+	cluster.nodes[LUZ].settings.domain_count = 1;
+	cluster_configure(LUZ);
+	cluster_run(120);
+	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_DNS);
+}
+
+static void a_domain_is_in_setup_only_until_it_first_works(void **state)
+{
+	(void)state;
+	add_new_domain();
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	assert_summary(LUZ, HEALTH_MAIL_ARRIVES, SETUP_NONE);
+	cluster.world.mx[0] = old_mx;
+	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
+}
+
+static void a_missing_mx_is_a_failure_after_lost_state(void **state)
+{
+	(void)state;
+	add_new_domain();
+	cluster_restart(LUZ);
+	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
+}
+
+static void an_mx_that_names_a_lost_key_is_a_failure(void **state)
+{
+	(void)state;
+	add_new_domain();
+	cluster.world.mx[0] = (struct mx_record){5, "aaaaaaaaaaaaaaaa.luz.test"};
+	cluster.world.mx[1] = old_mx;
+	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
+}
+
+static void a_step_does_not_hide_an_mx_that_rejects_mail(void **state)
+{
+	(void)state;
+	add_new_domain();
+	for (unsigned i = 0; i < NODES; i++)
+		cluster.nodes[LUZ].friends[i].is_allowed = false;
+	cluster_configure(LUZ);
+	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_RELAY);
+	cluster.world.mx_host = (struct audited_host){.name = "mail.luz.test", .status = MX_HOST_REFUSES};
+	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
+}
+
+static void losing_the_relays_during_setup_is_a_failure(void **state)
+{
+	(void)state;
+	add_new_domain();
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster_run(600);
+	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
+}
+
+static void a_restored_relay_without_contact_is_not_in_setup(void **state)
+{
+	(void)state;
+	cluster.nodes[ANA].is_offline = cluster.nodes[LUZ].is_offline = true;
+	cluster_restart(EVA);
+	assert_summary(EVA, HEALTH_UNCONFIGURED, SETUP_NONE);
+}
+
+UNIT_MAIN(STOPPED_CLUSTER_TEST(a_domain_is_in_setup_only_until_it_first_works),
+        STOPPED_CLUSTER_TEST(a_missing_mx_is_a_failure_after_lost_state),
+        STOPPED_CLUSTER_TEST(an_mx_that_names_a_lost_key_is_a_failure),
+        STOPPED_CLUSTER_TEST(a_step_does_not_hide_an_mx_that_rejects_mail),
+        STOPPED_CLUSTER_TEST(losing_the_relays_during_setup_is_a_failure),
+        CLUSTER_TEST(a_restored_relay_without_contact_is_not_in_setup))
