@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/net_option.h"
 #include "store/identity.h"
@@ -14,6 +15,19 @@ const char *cli_option(const struct cli *cli, const char *name)
 			return cli->options[i].value;
 	}
 	return NULL;
+}
+
+bool cli_is_interactive(const struct cli *cli)
+{
+	return isatty(STDIN_FILENO) && !cli->is_json && cli_option(cli, "--yes") == NULL;
+}
+
+enum exit_status fail_not_set_up(void)
+{
+	return fail_as(ERROR_NO_NET,
+	        _("To get started, run as root:\n"
+	          "  meshctl init"),
+	        "%s", _("this server is not set up yet"));
 }
 
 enum exit_status fail_config(const struct cli *cli, const struct config_error *error)

@@ -11,6 +11,7 @@
 #include "store/config/config_files.h"
 
 enum { COMMAND_OPTIONS_MAX = 5 };
+enum { INIT_WORDS_MAX = 64 };
 
 struct cli {
 	/*
@@ -26,11 +27,19 @@ struct cli {
 	struct {
 		const char *name, *value; /* NULL if the option was not given */
 	} options[COMMAND_OPTIONS_MAX];
+	char *init_options[INIT_WORDS_MAX + 1]; /* for `setup` on a new server; ends with NULL */
+	unsigned init_option_count;
 	unsigned timeout_s; /* how long to wait for meshd to respond; 0 for the default */
 };
 
 /* Returns the value of an option such as "--since", "" if it takes none, or NULL if it was not given. */
 const char *cli_option(const struct cli *cli, const char *name);
+
+/* Returns true if a person is there to answer questions: on a terminal, without --yes or --json. */
+bool cli_is_interactive(const struct cli *cli);
+
+/* Reports that `init` has not run. */
+enum exit_status fail_not_set_up(void);
 
 /* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
@@ -80,6 +89,7 @@ extern const char *const service_names[];
 /* The commands, in commands/. meshctl(1) describes them. */
 enum exit_status command_status(struct cli *cli);
 enum exit_status command_check(struct cli *cli);
+enum exit_status command_next_step(struct cli *cli);
 enum exit_status command_doctor(struct cli *cli);
 enum exit_status command_why(struct cli *cli);
 enum exit_status command_members(struct cli *cli);

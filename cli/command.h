@@ -43,6 +43,7 @@ struct command {
 	const char *examples[COMMAND_EXAMPLES_MAX]; /* at least one, without the leading "meshctl " */
 	bool needs_no_net;                          /* the command works before `init` */
 	bool parses_own_options;                    /* its options stay in cli->argv */
+	bool may_init;                              /* runs `init` if needed, and accepts its options */
 	bool is_plugin; /* uses the exit statuses of a monitoring plugin; see plugin_status_of() */
 };
 

@@ -168,7 +168,7 @@ const struct command command_table[] = {
 		.synopsis = N_("[--SETTING VALUE]... [LINE]"), .max_arguments = MANY_ARGUMENTS,
 		.parses_own_options = true,
 		.summary = N_("create this server's key and configuration"),
-		.details = N_("Prompts for the main settings and starts meshd. If you paste a friend's key "
+		.details = N_("Detects the main settings and starts meshd. If you paste a friend's key "
 			"line, it also adds that friend and uses the same pool and VPN type. Any setting in "
 			"meshd.conf(5) can be given as an option; write - instead of _."),
 		.options = {{"--yes", NULL, N_("do not prompt")},
@@ -184,7 +184,7 @@ const struct command command_table[] = {
 		.examples = {"key"},
 	},
 	{
-		.name = "setup", .run = command_setup, .group = GROUP_SET_UP,
+		.name = "setup", .run = command_setup, .group = GROUP_SET_UP, .may_init = true,
 		.synopsis = N_("PART [ARGUMENT...]"), .min_arguments = 1, .max_arguments = 12,
 		.summary = N_("configure a relay, outbound mail and other features"),
 		.details = N_("Shows the planned changes and asks for confirmation. PART is one of:\n"
@@ -208,7 +208,7 @@ const struct command command_table[] = {
 			{"--force", NULL, N_("with mx-key: switch now, even if mail is deferred")},
 		},
 		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
-			"setup exit 500", "setup outbound --server mailcow ana rosa"},
+			"setup exit --name vps --vpn wireguard 500", "setup outbound --server mailcow ana rosa"},
 	},
 	{
 		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,
@@ -408,6 +408,7 @@ const struct command command_table[] = {
 		.name = "explain", .run = command_explain, .group = GROUP_HIDDEN, .needs_no_net = true,
 		.synopsis = "REASON", .min_arguments = 1, .max_arguments = 1,
 	},
+	{.name = "next-step", .run = command_next_step, .group = GROUP_HIDDEN},
 	{.name = "quarantine-notice", .run = command_quarantine_notice, .group = GROUP_HIDDEN},
 	{
 		.name = "relay-config", .run = command_relay_config, .group = GROUP_HIDDEN,

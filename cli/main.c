@@ -15,6 +15,7 @@
 #include "cli/autodetect.h"
 #include "cli/backup_age.h"
 #include "cli/command.h"
+#include "cli/commands/init.h"
 #include "cli/net_option.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -104,6 +105,12 @@ static bool parse_command_option(const struct command *command, char ***at, stru
 		cli->options[i].value = option->value == NULL ? "" : take_value(at);
 		return cli->options[i].value != NULL;
 	}
+	if (command->may_init && init_has_option(word) && cli->init_option_count + 2 <= INIT_WORDS_MAX) {
+		cli->init_options[cli->init_option_count++] = **at;
+		if (strchr(word, '=') == NULL && (*at)[1] != NULL)
+			cli->init_options[cli->init_option_count++] = *++*at;
+		return true;
+	}
 	fail_as(ERROR_USAGE, "", _("%s has no option \"%s\""), command->name, **at);
 	return false;
 }
@@ -185,8 +192,8 @@ static bool is_command(const char *word, size_t length)
 /* Selects the network given by --net, or else the only one configured. Prints any error. */
 static enum exit_status select_net(struct cli *cli, const struct invocation *call)
 {
-	bool needs_net = !call->command->needs_no_net;
 	struct net_list nets = autodetect_nets(call->prefix, "meshd");
+	bool needs_net = !call->command->needs_no_net && !(call->command->may_init && nets.count == 0);
 
 	if (call->net != NULL && !net_name_is_valid(call->net))
 		return fail_as(ERROR_INVALID_VALUE, "",
@@ -203,10 +210,7 @@ static enum exit_status select_net(struct cli *cli, const struct invocation *cal
 		return EXIT_OK;
 	}
 	if (nets.count == 0)
-		return fail_as(ERROR_NO_NET,
-		        _("To get started, run as root:\n"
-		          "  meshctl init"),
-		        "%s", _("this server is not set up yet"));
+		return fail_not_set_up();
 	if (nets.count > 1)
 		return fail_as(ERROR_USAGE, "meshctl --net NET ...",
 		        _("this server is in several networks; choose one of: %s"), nets.names);
@@ -284,7 +288,7 @@ static enum exit_status finish_command(const struct invocation *call, enum exit_
 	if (status == EXIT_USAGE && output_error() == ERROR_NONE)
 		fail_as(ERROR_USAGE, "", "%s", _("invalid arguments"));
 	enum error_code error = output_error();
-	bool needs_usage = error == ERROR_USAGE || error == ERROR_INVALID_VALUE;
+	bool needs_usage = status != EXIT_OK && (error == ERROR_USAGE || error == ERROR_INVALID_VALUE);
 
 	if (needs_usage && call->command != NULL && call->word_count > 0)
 		help_print_usage(stderr, call->command);

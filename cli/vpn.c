@@ -58,7 +58,7 @@ enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install)
 {
 	return script_run(cli, config, "vpn.sh",
-	        (const char *const[]){"create", vpn_kind_names[kind], may_install ? "yes" : "ask", NULL});
+	        (const char *const[]){"create", vpn_kind_names[kind], may_install ? "yes" : "no", NULL});
 }
 
 enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind)

@@ -21,7 +21,7 @@ bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
 /* Tests whether this machine can run a VPN of this kind, before there is a configuration. */
 enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind);
 
-/* Creates and starts the managed VPN. Prompts before installing packages unless `may_install` is set. */
+/* Creates and starts the managed VPN. Fails if packages are missing, unless `may_install` is set. */
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);
 

@@ -5,7 +5,9 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "cli/commands/status.h"
 #include "cli/config_edit.h"
 #include "cli/script.h"
 #include "store/job_codec.h"
@@ -151,13 +153,27 @@ static bool remove_domain(struct edit *edit, const char *domain)
 	return true;
 }
 
+static void show_next_step(const struct cli *cli)
+{
+	struct config config;
+	const struct settings *settings = &config.settings;
+
+	if (load_config(cli, &config) && settings->friend_count > 0)
+		status_wait_for_friend(
+		        cli, settings->friend_count == 1 ? settings->friends[0].name : _("your friends"));
+	config_fini(&config);
+	status_show_next_step(cli);
+}
+
 enum exit_status command_domain_add(struct cli *cli)
 {
 	if (cli_option(cli, "--force") == NULL && !may_claim(cli))
 		return EXIT_FAILED;
 	enum exit_status status = apply(cli, cli->argc, add_domain);
 
-	if (status == EXIT_OK)
+	if (status == EXIT_OK && cli_is_interactive(cli) && isatty(STDOUT_FILENO)) /* scripts don't wait */
+		show_next_step(cli);
+	else if (status == EXIT_OK)
 		print("%s", _("Done. Do not change DNS yet. For the next step, run:\n"
 		              "  meshctl status\n"));
 	return status;

@@ -18,6 +18,7 @@
 #include "cli/control_client.h"
 #include "cli/keyline.h"
 #include "cli/paste.h"
+#include "cli/render/checklist.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
 #include "store/local_addresses.h"
@@ -47,6 +48,7 @@ void friend_read_paste(const char *prompt, char text[PASTE_BYTES_MAX])
 	bool is_terminal = isatty(STDIN_FILENO);
 	ssize_t length;
 
+	fflush(stdout);
 	if (is_terminal)
 		fprintf(stderr, "%s\n", prompt);
 	text[0] = '\0';
@@ -179,11 +181,9 @@ static bool read_member(const struct cli *cli, struct keyline *line, bool *has_r
 
 static enum reply ask_consent(const char *name)
 {
-	print(_("%s can carry your mail if you allow it.\n"), name);
-	print("%s", _("- As your relay, they queue your incoming mail while your server is down.\n"
-	              "  They can read, alter or drop any mail that passes through their server.\n"
-	              "- As your exit, they can send mail that passes SPF for your domains.\n"
-	              "You can carry their mail either way, and you can change your answer later.\n"));
+	print(_("%s can read, alter or drop any mail that it carries for you. As your exit,\n"
+	        "it can also send mail that passes your SPF check.\n"),
+	        name);
 	return ask_yes_or_no(_("Allow this friend to carry your mail?"));
 }
 
@@ -314,6 +314,8 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 {
 	const struct friend *known = friend_by_key(&edit->config.settings, line->key);
 	struct friend friend = {.endpoint = {line->address, line->port}, .vpn_hosts = line->hosts};
+	bool has_no_mail = edit->config.settings.relay && edit->config.settings.domain_count == 0;
+	bool is_open_question = consent == REPLY_NONE && known == NULL && may_ask;
 
 	if (check_identity(&edit->config.settings, line, own_key) != EXIT_OK ||
 	        !vpn_check_peer(edit->cli, &edit->config, line))
@@ -322,7 +324,7 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 	snprintf(friend.name, sizeof friend.name, "%s", known != NULL ? known->name : line->name);
 	if (known == NULL)
 		print_exit_risks(&edit->config.settings, line->name);
-	if (consent == REPLY_NONE && known == NULL && may_ask)
+	if (is_open_question && !has_no_mail)
 		consent = ask_consent(line->name);
 	friend.is_allowed = consent == REPLY_NONE ? known != NULL && known->is_allowed : consent == REPLY_YES;
 	if (save_friend(edit, &friend) != EXIT_OK || vpn_add_peer(edit->cli, &edit->config, line) != EXIT_OK)
@@ -331,7 +333,8 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 		print(_("%s is already your friend. Their addresses were updated.\n"), line->name);
 	else
 		print(_("%s is now your friend.\n"), line->name);
-	print_consent(&friend);
+	if (!is_open_question || consent == REPLY_NO)
+		print_consent(&friend);
 	return EXIT_OK;
 }
 
@@ -346,6 +349,59 @@ enum exit_status friend_add(
 		status = add_friend(&edit, line, own_key, consent, may_ask);
 	edit_fini(&edit);
 	return status;
+}
+
+bool print_own_key_line(const struct cli *cli)
+{
+	struct config config;
+	uint8_t key[KEY_SIZE];
+	bool is_loaded = load_config(cli, &config) && load_public_key(cli, key);
+
+	if (is_loaded)
+		vpn_print_key_line(cli, &config, key);
+	config_fini(&config);
+	return is_loaded;
+}
+
+/* Prompts until a friend is added, or the operator pastes nothing. */
+static bool add_pasted_friend(const struct cli *cli, struct keyline *line)
+{
+	char pasted[PASTE_BYTES_MAX];
+
+	do {
+		friend_read_paste(_("Paste its key line here, or press Enter to do that later:"), pasted);
+		if (pasted[strspn(pasted, " \t\r\n")] == '\0')
+			return false;
+	} while (!friend_parse_key_line(pasted, line) || friend_add(cli, line, REPLY_NONE, true) != EXIT_OK);
+	return true;
+}
+
+enum exit_status friend_invite(const struct cli *cli, bool waits)
+{
+	struct keyline line;
+
+	print("%s", _("\nOn the other server, run \"{remote}meshctl init\" and paste this key line.\n"
+	              "If it is already set up, use \"{remote}meshctl friend add\".\n"));
+	if (!print_own_key_line(cli))
+		return EXIT_FAILED;
+	print("\n");
+	if (waits && add_pasted_friend(cli, &line))
+		print(_("Next, on %s, run:\n"
+		        "  {remote}meshctl domain add DOMAIN\n"),
+		        line.name);
+	else
+		print("%s", _("When you have its key line, run:\n"
+		              "  meshctl friend add\n"));
+	return EXIT_OK;
+}
+
+static void print_step_after_adding(const struct settings *settings)
+{
+	if (settings->domain_count == 0 && !settings->relay)
+		print("%s\n", choose_role_text(settings->public4.length > 0));
+	else
+		print("%s", _("Then, on this server, run:\n"
+		              "  meshctl status\n"));
 }
 
 /* Tests whether the arguments are "NAME" or "NAME as OTHER", and not a key line. */
@@ -387,8 +443,7 @@ enum exit_status command_friend_add(struct cli *cli)
 		        line.name, key_text(own_key).text);
 	}
 	if (status == EXIT_OK)
-		print("%s", _("Then, on this server, run:\n"
-		              "  meshctl status\n"));
+		print_step_after_adding(&edit.config.settings);
 	edit_fini(&edit);
 	return status;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Parts of `meshctl friend add` that `meshctl init` shares.
+ * Parts of `meshctl friend add` that `init` and `setup` share.
  */
 #pragma once
 
@@ -26,3 +26,9 @@ bool friend_parse_key_line(const char *pasted, struct keyline *line);
  */
 enum exit_status friend_add(
         const struct cli *cli, const struct keyline *line, enum reply consent, bool may_ask);
+
+/* Prints this server's key line, or an error. */
+bool print_own_key_line(const struct cli *cli);
+
+/* Prints our key line for a first friend. With `waits`, then prompts for theirs and adds it. */
+enum exit_status friend_invite(const struct cli *cli, bool waits);

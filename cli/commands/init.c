@@ -5,6 +5,8 @@
  *
  * `meshctl key` prints this member's key line.
  */
+#include "cli/commands/init.h"
+
 #include <fcntl.h>
 #include <getopt.h>
 #include <grp.h>
@@ -17,6 +19,7 @@
 #include "cli/commands/friends.h"
 #include "cli/config_edit.h"
 #include "cli/paste.h"
+#include "cli/render/checklist.h"
 #include "cli/script.h"
 #include "cli/tls_key.h"
 #include "cli/vpn.h"
@@ -33,7 +36,7 @@ enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
 
 enum question_id { ASK_NAME, ASK_VPN_ADDRESS, ASK_PUBLIC_ADDRESS, ASK_POOL, QUESTION_COUNT };
 
-/* The settings that init prompts for. Others can be given as options, such as --mta exim. */
+/* The settings that init detects or asks for. Others can be given as options, such as --mta exim. */
 static const struct question {
 	const char *setting;
 	const char *prompt;  /* NULL if it can only be set by an option or a key line */
@@ -54,8 +57,9 @@ struct answers {
 	bool is_given[QUESTION_COUNT]; /* set by an option (even to ""): don't detect or prompt */
 	char *extra_lines;             /* lines for meshd.conf from all other options; to be freed */
 	bool is_interactive;
-	bool is_approved; /* --yes */
-	bool is_invited;  /* a key line was given */
+	bool is_approved;    /* --yes */
+	approve_fn *approve; /* set if the member is being created for `setup`, as a relay */
+	bool is_invited;     /* a key line was given */
 	struct keyline inviter;
 	enum reply consent; /* --allow or --deny: whether the inviter may carry our mail */
 };
@@ -144,8 +148,9 @@ static bool ask_for_invitation(struct answers *answers)
 {
 	char pasted[PASTE_BYTES_MAX];
 
+	print("%s", _("This creates your keys and, unless you have a VPN, installs one.\n"));
 	friend_read_paste(
-	        _("If a friend sent you a key line, paste it now. Otherwise, press Enter:"), pasted);
+	        _("Paste the other server's key line, or press Enter if this is the first:"), pasted);
 	return pasted[strspn(pasted, " \t\r\n")] == '\0' || apply_invitation(answers, pasted);
 }
 
@@ -195,6 +200,19 @@ static int next_option(const struct cli *cli, const struct option_table *table, 
 	if (name != NULL && strcspn(*word, "=") != strlen("--") + strlen(name))
 		return '?';
 	return option;
+}
+
+bool init_has_option(const char *word)
+{
+	struct bytes name = bytes_of(word + strspn(word, "-"), strcspn(word, "=") - strspn(word, "-"));
+	struct option_table table;
+
+	build_option_table(&table);
+	for (const struct option *option = table.options; option->name != NULL; option++) {
+		if (option->has_arg == required_argument && bytes_equal(name, text_bytes(option->name)))
+			return true;
+	}
+	return false;
 }
 
 static enum exit_status parse_options(const struct cli *cli, struct answers *answers)
@@ -311,9 +329,26 @@ static void detect(
 		autodetect_public_address(given, answers->values[ASK_VPN_ADDRESS], value, VALUE_SIZE);
 	else if (id == ASK_VPN_ADDRESS)
 		autodetect_vpn_address(&cli->paths, value, VALUE_SIZE);
-	if (id == ASK_VPN_ADDRESS && value[0] == '\0' && answers->is_interactive && !answers->is_invited &&
+	if (id == ASK_VPN_ADDRESS && value[0] == '\0' &&
+	        (answers->is_interactive || answers->approve != NULL) && !answers->is_invited &&
 	        !vpn_config_exists(&cli->paths, VPN_TINC))
 		snprintf(value, VALUE_SIZE, "%s", vpn_kind_names[VPN_TINC]);
+}
+
+/* Returns true if the detected value is missing but needed, or is only a guess. */
+static bool must_ask(const struct answers *answers, enum question_id id)
+{
+	const char *value = answers->values[id];
+
+	if (id == ASK_NAME)
+		return member_name_check(value, strlen(value)) != RESULT_OK;
+	if (id == ASK_VPN_ADDRESS)
+		return vpn_kind_of(value) == VPN_UNMANAGED; /* it may not be the VPN that friends use */
+	if (answers->approve != NULL)
+		return strchr(value, '.') == NULL; /* a relay needs IPv4 */
+	/* One end of each link in a managed VPN needs a public address. */
+	return value[0] == '\0' && answers->inviter.hosts.count == 0 &&
+	       vpn_kind_of(answers->values[ASK_VPN_ADDRESS]) != VPN_UNMANAGED;
 }
 
 /* Fills in the answers not given as options, by autodetection and, on a terminal, by prompting. */
@@ -329,7 +364,8 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 		if (answers->is_given[id] || questions[id].prompt == NULL)
 			continue;
 		detect(cli, &given.settings, id, answers);
-		has_input = !answers->is_interactive || ask(answers, &given.settings, id);
+		has_input = !answers->is_interactive || !must_ask(answers, id) ||
+		            ask(answers, &given.settings, id);
 	}
 	config_fini(&given);
 	if (!has_input)
@@ -377,7 +413,7 @@ static char *render_conf(const struct answers *answers, const uint8_t key[KEY_SI
 	return text;
 }
 
-/* Validates the answers as a whole before any key is created. Each was already checked separately. */
+/* Validates the answers as a whole, and gets them approved, before any key is created. */
 static enum exit_status check_conf(const struct cli *cli, const struct answers *answers)
 {
 	const uint8_t any_key[KEY_SIZE] = {0};
@@ -386,9 +422,12 @@ static enum exit_status check_conf(const struct cli *cli, const struct answers *
 	struct config config;
 	struct config_error error;
 	enum result result = config_parse(texts, &config, &error);
+	bool is_declined = result == RESULT_OK && answers->approve != NULL && !answers->approve(cli, &config);
 
 	config_fini(&config);
 	free(conf);
+	if (is_declined)
+		return EXIT_FAILED;
 	return result == RESULT_OK ? EXIT_OK : fail_setting(cli, &error);
 }
 
@@ -497,46 +536,34 @@ static void start_daemon(const struct cli *cli)
 		        cli->paths.net);
 	else if (access("/run/systemd/system", F_OK) != 0)
 		print("%s", _("Without systemd, start meshd and the ingress yourself: see meshd(8).\n"));
-	else if (run_program(enable, NULL) && run_program(restart, NULL))
-		print("%s", _("meshd is running and will start at boot.\n"));
-	else
+	else if (!run_program(enable, NULL) || !run_program(restart, NULL))
 		print("%s", _("meshd did not start. To see why, run:\n"
 		              "  meshctl service log meshd\n"));
 }
 
-static bool print_own_key_line(const struct cli *cli)
+static enum exit_status invite_friend(const struct cli *cli)
 {
-	struct config config;
-	uint8_t key[KEY_SIZE];
-	bool is_loaded = load_config(cli, &config) && load_public_key(cli, key);
-
-	if (is_loaded)
-		vpn_print_key_line(cli, &config, key);
-	config_fini(&config);
-	return is_loaded;
+	if (vpn_config_kind(&cli->paths) == VPN_TINC)
+		print(_("On tinc, a friend whose server is seized or hostile can cut your links to\n"
+		        "other friends. To use WireGuard instead, run this before you add any:\n"
+		        "  rm %s/meshd.conf; meshctl init --vpn wireguard\n"),
+		        cli->paths.etc);
+	return friend_invite(cli, false);
 }
 
-/* Adds the inviting friend, if any, and prints our key line with instructions. */
+/* Adds the inviting friend, if any, and prints our key line and the next step. */
 static enum exit_status exchange_keys(const struct cli *cli, const struct answers *answers)
 {
 	if (!answers->is_invited)
-		print("%s",
-		        _("Send this key line to a friend. They paste it into \"{remote}meshctl init\" on a "
-		          "new\n"
-		          "server, or into \"{remote}meshctl friend add\" on one that is already set up.\n"));
-	else if (friend_add(cli, &answers->inviter, answers->consent, answers->is_interactive) == EXIT_OK)
-		print(_("%s needs to add you too. Ask them to run:\n"
-		        "  {remote}meshctl friend add\n"
-		        "They will need to paste your key line:\n"),
-		        answers->inviter.name);
-	else
+		return invite_friend(cli);
+	if (friend_add(cli, &answers->inviter, answers->consent, answers->is_interactive) != EXIT_OK)
 		return EXIT_FAILED;
+	print(_("\nOn %s, paste this key line into the waiting prompt, or into\n"
+	        "\"{remote}meshctl friend add\":\n"),
+	        answers->inviter.name);
 	if (!print_own_key_line(cli))
 		return EXIT_FAILED;
-	print("%s", answers->is_invited ? _("Then, on this server, run:\n"
-	                                    "  meshctl status\n")
-	                                : _("When you have your friend's key line, run:\n"
-	                                    "  meshctl friend add\n"));
+	print("\n%s\n", choose_role_text(strchr(answers->values[ASK_PUBLIC_ADDRESS], '.') != NULL));
 	return EXIT_OK;
 }
 
@@ -551,16 +578,31 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 	if (status == EXIT_OK && new_vpn != VPN_UNMANAGED)
 		status = vpn_create(cli, &config, new_vpn, is_approved);
 	if (status == EXIT_OK) {
-		print(_("This server is set up as %s. To see its settings, run:\n"
-		        "  meshctl config get\n"),
-		        config.settings.name);
+		print(_("This server is set up as %s.\n"), config.settings.name);
 		start_daemon(cli);
 	}
 	config_fini(&config);
 	return status;
 }
 
-static enum exit_status create_member(const struct cli *cli)
+static enum exit_status create_member(const struct cli *cli, struct answers *answers)
+{
+	enum exit_status status = complete_answers(cli, answers);
+
+	if (status == EXIT_OK && wanted_vpn(answers) != VPN_UNMANAGED && !is_test(cli))
+		status = vpn_check_machine(cli, wanted_vpn(answers));
+	if (status == EXIT_OK)
+		status = create_files(cli, answers);
+	if (status != EXIT_OK)
+		return status;
+	status = bring_up(cli, wanted_vpn(answers), answers->is_approved || answers->is_interactive);
+	/* Remove meshd.conf after a failure, so that init can be repeated with other answers. */
+	if (status != EXIT_OK && wanted_vpn(answers) != VPN_UNMANAGED)
+		unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
+	return status;
+}
+
+static enum exit_status create_and_invite(const struct cli *cli)
 {
 	struct answers answers = {0};
 	enum exit_status status = parse_options(cli, &answers);
@@ -569,17 +611,7 @@ static enum exit_status create_member(const struct cli *cli)
 	        !ask_for_invitation(&answers))
 		status = EXIT_FAILED;
 	if (status == EXIT_OK)
-		status = complete_answers(cli, &answers);
-	if (status == EXIT_OK && wanted_vpn(&answers) != VPN_UNMANAGED && !is_test(cli))
-		status = vpn_check_machine(cli, wanted_vpn(&answers));
-	if (status == EXIT_OK)
-		status = create_files(cli, &answers);
-	if (status == EXIT_OK) {
-		status = bring_up(cli, wanted_vpn(&answers), answers.is_approved);
-		/* Remove meshd.conf after a failure, so that init can be repeated with other answers. */
-		if (status != EXIT_OK && wanted_vpn(&answers) != VPN_UNMANAGED)
-			unlink(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
-	}
+		status = create_member(cli, &answers);
 	free(answers.extra_lines);
 	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
@@ -630,30 +662,26 @@ static enum exit_status complete_member(const struct cli *cli)
 	if (status == EXIT_OK)
 		status = add_tls_key(cli);
 	if (status == EXIT_OK)
-		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_UNMANAGED, answers.is_approved);
+		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_UNMANAGED,
+		        answers.is_approved || answers.is_interactive);
 	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
 
-enum exit_status command_init(struct cli *cli)
+static void choose_net(struct cli *cli)
+{
+	if (cli->paths.net[0] != '\0')
+		return;
+	struct net_list nets = autodetect_nets(cli->paths.prefix, "meshd");
+
+	if (nets.count != 1)
+		nets = autodetect_nets(cli->paths.prefix, "tinc");
+	paths_init(&cli->paths, cli->paths.prefix, nets.count == 1 ? nets.names : DEFAULT_NET);
+}
+
+static enum exit_status check_privileges(const struct cli *cli)
 {
 	static const char *const groups[] = {KEYS_GROUP, INGRESS_GROUP};
 
-	if (cli->paths.net[0] == '\0') {
-		struct net_list nets = autodetect_nets(cli->paths.prefix, "meshd");
-
-		if (nets.count != 1)
-			nets = autodetect_nets(cli->paths.prefix, "tinc");
-		paths_init(&cli->paths, cli->paths.prefix, nets.count == 1 ? nets.names : DEFAULT_NET);
-	}
-	bool exists = member_exists(cli);
-
-	if (exists && has_tls_key(cli) && !was_interrupted(cli))
-		return fail_as(ERROR_CONFLICT,
-		        _("To add a friend, run:\n"
-		          "  meshctl friend add\n"
-		          "To print your key line, run:\n"
-		          "  meshctl key"),
-		        _("this server is already set up in %s"), cli->paths.etc);
 	if (geteuid() != 0 && !is_test(cli))
 		return fail_as(ERROR_NO_PERMISSION, _("Run this command as root."),
 		        _("only root can write to %s"), cli->paths.etc);
@@ -663,7 +691,24 @@ enum exit_status command_init(struct cli *cli)
 			              "  systemd-sysusers"),
 			        _("the group %s does not exist"), groups[i]);
 	}
-	return exists ? complete_member(cli) : create_member(cli);
+	return EXIT_OK;
+}
+
+enum exit_status command_init(struct cli *cli)
+{
+	choose_net(cli);
+	bool exists = member_exists(cli);
+
+	if (exists && has_tls_key(cli) && !was_interrupted(cli))
+		return fail_as(ERROR_CONFLICT,
+		        _("To add a friend, run:\n"
+		          "  meshctl friend add\n"
+		          "To print your key line, run:\n"
+		          "  meshctl key"),
+		        _("this server is already set up in %s"), cli->paths.etc);
+	if (check_privileges(cli) != EXIT_OK)
+		return EXIT_FAILED;
+	return exists ? complete_member(cli) : create_and_invite(cli);
 }
 
 enum exit_status command_key(struct cli *cli)
@@ -676,4 +721,50 @@ enum exit_status command_key(struct cli *cli)
 		          "new\n"
 		          "server, or into \"{remote}meshctl friend add\" on one that is already set up.\n"));
 	return EXIT_OK;
+}
+
+/* --- For `setup` --- */
+
+bool init_is_needed(const struct cli *cli)
+{
+	return autodetect_nets(cli->paths.prefix, "meshd").count == 0;
+}
+
+enum exit_status init_for_relay(struct cli *cli, approve_fn *approve)
+{
+	char *words[1 + ARRAY_COUNT(cli->init_options)] = {cli->argv[-1]};
+	struct answers answers = {.approve = approve, .is_approved = true};
+
+	choose_net(cli);
+	memcpy(words + 1, cli->init_options, sizeof cli->init_options);
+	const struct cli init = {.paths = cli->paths, .argc = cli->init_option_count, .argv = words + 1};
+	enum exit_status status = parse_options(&init, &answers);
+
+	answers.is_interactive = cli_is_interactive(cli);
+	if (status == EXIT_OK)
+		status = check_privileges(cli);
+	if (status == EXIT_OK)
+		status = create_member(cli, &answers);
+	free(answers.extra_lines);
+	return status;
+}
+
+enum exit_status init_ask_public_address(const struct cli *cli)
+{
+	struct answers answers = {0};
+	const char *answer = answers.values[ASK_PUBLIC_ADDRESS];
+	char line[SETTING_NAME_SIZE + VALUE_SIZE];
+	struct edit edit;
+	const struct settings *settings = &edit.config.settings;
+	enum exit_status status = edit_open(&edit, cli) ? EXIT_OK : EXIT_FAILED;
+
+	if (status == EXIT_OK && settings->public_source == ADDRESS_FIXED && settings->public4.length == 0 &&
+	        settings->public6.length == 0 && ask(&answers, settings, ASK_PUBLIC_ADDRESS) &&
+	        answer[0] != '\0') {
+		snprintf(line, sizeof line, "public_address %s", answer);
+		edit_line(&edit, FILE_CONF, 0, "public_address", line);
+		status = edit_save(&edit);
+	}
+	edit_fini(&edit);
+	return status;
 }

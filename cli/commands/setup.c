@@ -7,6 +7,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/commands/friends.h"
+#include "cli/commands/init.h"
 #include "cli/relay_stamp.h"
 #include "cli/script.h"
 #include "proto/util/assert.h"
@@ -82,30 +84,49 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	return status == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
-/* Shows the script's planned changes, if any, and asks for confirmation before running it. */
-static enum exit_status run_part_if_confirmed(const struct cli *cli, const char *script)
+/* Shows the script's planned changes, if any, and asks for confirmation. Returns true to run the script. */
+static bool confirm_plan(const struct cli *cli, const char *script)
 {
 	const char *argv[SCRIPT_WORDS_MAX];
 	struct process_result plan;
-	enum exit_status status = EXIT_FAILED;
+	bool is_confirmed = false;
 
 	make_argv(cli, true, argv);
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(script)}, &plan)) {
-		status = run_part(cli, script, false);
+		is_confirmed = true;
 	} else if (plan.outcome != PROCESS_EXITED || plan.exit_status != SCRIPT_HAS_PLAN) {
-		status = run_part(cli, script, true); /* repeat, to show the script's error in full */
+		run_part(cli, script, true); /* repeat, to show the script's error in full */
+	} else if (cli_option(cli, "--yes") != NULL) {
+		print("%s", plan.output);
+		is_confirmed = true;
 	} else {
 		print("%s", plan.output);
 		MEMORY(setenv("MESHD_PLAN", plan.output, 1) == 0);
-		if (confirm(_("Make these changes?"),
-		            _("To apply the changes without confirmation, add --yes.")))
-			status = run_part(cli, script, false);
+		is_confirmed = confirm(
+		        _("Make these changes?"), _("To apply the changes without confirmation, add --yes."));
 	}
 	free(plan.output);
-	return status;
+	return is_confirmed;
 }
 
-static enum exit_status print_or_run_script(const struct cli *cli, const char *script)
+/* Returns the part's script, which the caller frees, or NULL after printing an error. */
+static char *script_new(const struct cli *cli, const struct config *config)
+{
+	char *script = NULL;
+	size_t size;
+	FILE *out = open_memstream(&script, &size);
+
+	MEMORY(out != NULL);
+	enum exit_status status = script_write_setup(out, cli, config, cli->argv[0]);
+
+	MEMORY(fclose(out) == 0);
+	if (status == EXIT_OK)
+		return script;
+	free(script);
+	return NULL;
+}
+
+static enum exit_status print_or_run_script(const struct cli *cli, const char *script, bool is_approved)
 {
 	if (cli_option(cli, "--print") != NULL) {
 		if (cli->is_json)
@@ -116,9 +137,54 @@ static enum exit_status print_or_run_script(const struct cli *cli, const char *s
 	}
 	if (cli_option(cli, "--dry-run") != NULL)
 		return run_part(cli, script, true);
-	if (cli_option(cli, "--yes") != NULL)
-		return run_part(cli, script, false);
-	return run_part_if_confirmed(cli, script);
+	return is_approved || confirm_plan(cli, script) ? run_part(cli, script, false) : EXIT_FAILED;
+}
+
+static bool is_relay_part(const struct cli *cli)
+{
+	return strcmp(cli->argv[0], "relay") == 0 || strcmp(cli->argv[0], "exit") == 0;
+}
+
+static bool starts_relay(const struct cli *cli)
+{
+	return is_relay_part(cli) && cli_option(cli, "--print") == NULL &&
+	       cli_option(cli, "--dry-run") == NULL;
+}
+
+static enum exit_status set_up_part(const struct cli *cli, bool is_approved)
+{
+	struct config config;
+	char *script = load_config(cli, &config) ? script_new(cli, &config) : NULL;
+	enum exit_status status =
+	        script != NULL ? print_or_run_script(cli, script, is_approved) : EXIT_FAILED;
+
+	if (status == EXIT_OK && starts_relay(cli) && config.settings.friend_count == 0 && !cli->is_json)
+		status = friend_invite(cli, cli_is_interactive(cli));
+	config_fini(&config);
+	free(script);
+	return status;
+}
+
+static bool approve_new_relay(const struct cli *cli, const struct config *config)
+{
+	char *script = script_new(cli, config);
+	bool is_approved = script != NULL && starts_relay(cli) && confirm_plan(cli, script);
+
+	if (script != NULL && !starts_relay(cli))
+		run_part(cli, script, true);
+	free(script);
+	return is_approved;
+}
+
+/* Runs `init` and then the part, with one plan for both. */
+static enum exit_status set_up_new_server(struct cli *cli)
+{
+	if (!is_relay_part(cli) || cli_option(cli, "--print") != NULL)
+		return fail_not_set_up();
+	MEMORY(setenv("MESHD_NEW_SERVER", "yes", 1) == 0);
+	enum exit_status status = init_for_relay(cli, approve_new_relay);
+
+	return status == EXIT_OK ? set_up_part(cli, true) : status;
 }
 
 static bool takes_arguments(const char *part)
@@ -129,9 +195,6 @@ static bool takes_arguments(const char *part)
 enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
-	struct config config;
-	char *script = NULL;
-	size_t size;
 
 	if (!is_part(part))
 		return fail_part(part);
@@ -145,18 +208,14 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes cannot be used together"));
-	FILE *out = open_memstream(&script, &size);
-
-	MEMORY(out != NULL);
-	enum exit_status status =
-	        load_config(cli, &config) ? script_write_setup(out, cli, &config, part) : EXIT_FAILED;
-
-	MEMORY(fclose(out) == 0);
-	config_fini(&config);
-	if (status == EXIT_OK)
-		status = print_or_run_script(cli, script);
-	free(script);
-	return status;
+	if (init_is_needed(cli))
+		return set_up_new_server(cli);
+	if (cli->init_option_count > 0)
+		return fail_as(ERROR_USAGE, "meshctl config set --help",
+		        _("%s applies only to a server that is not set up yet"), cli->init_options[0]);
+	if (starts_relay(cli) && cli_is_interactive(cli) && init_ask_public_address(cli) != EXIT_OK)
+		return EXIT_FAILED;
+	return set_up_part(cli, cli_option(cli, "--yes") != NULL);
 }
 
 /* --- undo and relay-config --- */

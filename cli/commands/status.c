@@ -2,20 +2,26 @@
  *
  * `meshctl status`, `check`, `why` and `doctor`: the commands that show findings.
  */
+#include "cli/commands/status.h"
+
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "cli/backup_age.h"
+#include "cli/commands/dns.h"
 #include "cli/commands/query.h"
 #include "cli/control_client.h"
 #include "cli/facts.h"
 #include "cli/relay_stamp.h"
+#include "cli/render/checklist.h"
 #include "cli/render/headline.h"
 #include "cli/render/text.h"
 
 enum {
 	WATCH_INTERVAL_S = 2,
+	CONNECT_WAIT_S = 75, /* tinc and meshd each retry after up to 30 s */
+	SETTLE_WAIT_S = 20,
 	CHECK_POLL_MS = 400,
 	/* Twice meshd's 60 s job timeout, because a running job may have to finish first. */
 	CHECK_POLLS_MAX = 120000 / CHECK_POLL_MS,
@@ -169,9 +175,9 @@ static bool has_item(const json_t *list, const json_t *wanted)
  * Prints each test that was pending before (`tests`) but no longer is (`others`). Progress goes to stderr,
  * since stdout is reserved for the result.
  */
-static void print_finished_tests(const struct cli *cli, const json_t *tests, const json_t *others)
+static void print_finished_tests(const json_t *tests, const json_t *others)
 {
-	for (size_t i = 0; i < json_array_size(tests) && !cli->is_json; i++) {
+	for (size_t i = 0; i < json_array_size(tests); i++) {
 		const json_t *test = json_array_get(tests, i);
 
 		if (!json_is_string(test) || has_item(others, test))
@@ -183,13 +189,13 @@ static void print_finished_tests(const struct cli *cli, const json_t *tests, con
 }
 
 /* Starts all tests and waits until they finish or time out. Same return convention as query_fetch(). */
-static enum exit_status run_tests(const struct cli *cli, json_t **view)
+static enum exit_status run_tests(const struct cli *cli, bool shows_progress, json_t **view)
 {
 	enum exit_status status = query_fetch(cli, "check", 0, NULL, view);
 
 	if (status != EXIT_OK)
 		return status;
-	if (!cli->is_json)
+	if (shows_progress)
 		fprintf(stderr, "%s\n",
 		        _("Running tests. This usually takes a few seconds, and at most two minutes."));
 	for (unsigned i = 0; i < CHECK_POLLS_MAX && json_array_size(pending_tests(*view)) > 0; i++) {
@@ -197,8 +203,8 @@ static enum exit_status run_tests(const struct cli *cli, json_t **view)
 
 		nanosleep(&(struct timespec){.tv_nsec = CHECK_POLL_MS * 1000000L}, NULL);
 		status = query_fetch(cli, "status", 0, NULL, view);
-		if (status == EXIT_OK)
-			print_finished_tests(cli, pending_tests(before), pending_tests(*view));
+		if (status == EXIT_OK && shows_progress)
+			print_finished_tests(pending_tests(before), pending_tests(*view));
 		json_decref(before);
 		if (status != EXIT_OK)
 			return status;
@@ -223,7 +229,7 @@ enum exit_status command_check(struct cli *cli)
 		return status;
 	json_decref(view);
 	relay_stamp_forget(&cli->paths);
-	status = run_tests(cli, &view);
+	status = run_tests(cli, !cli->is_json, &view);
 	if (status != EXIT_OK)
 		return status;
 	is_fresh = json_array_size(pending_tests(view)) == 0;
@@ -235,6 +241,68 @@ enum exit_status command_check(struct cli *cli)
 			status = report_domain(cli, view);
 	}
 	return status == EXIT_OK && !is_fresh ? EXIT_WARNING : status;
+}
+
+/* --- After a setup command --- */
+
+/* Polls meshd's status for at most `seconds`. Returns true once `is_reached` holds. */
+static bool wait_for(const struct cli *cli, bool (*is_reached)(const json_t *view), unsigned seconds)
+{
+	for (;; sleep(1)) {
+		json_t *view;
+		bool has_answered = client_call(cli, "status", 0, NULL, &view) == EXIT_OK;
+		bool is_done = has_answered && is_reached(view);
+
+		json_decref(view);
+		if (is_done || !has_answered || seconds-- == 0)
+			return is_done;
+	}
+}
+
+static bool is_connected(const json_t *view)
+{
+	return field_integer(view, "friends_connected") > 0;
+}
+
+void status_wait_for_friend(const struct cli *cli, const char *name)
+{
+	print(_("Waiting for %s... "), name);
+	fflush(stdout);
+	print("%s\n", wait_for(cli, is_connected, CONNECT_WAIT_S) ? _("connected.") : _("not connected."));
+}
+
+/* Returns false while the status may be about to change by itself. */
+static bool has_settled(const json_t *view)
+{
+	const json_t *cause = field_object(view, "cause");
+
+	return !field_equals(cause, "code", "pending") && !field_equals(cause, "code", "canary_pending") &&
+	       !field_equals(cause, "code", "relay_mta_down");
+}
+
+void status_show_next_step(const struct cli *cli)
+{
+	json_t *view;
+
+	if (run_tests(cli, false, &view) != EXIT_OK)
+		return;
+	json_decref(view);
+	wait_for(cli, has_settled, SETTLE_WAIT_S);
+	if (query_fetch(cli, "status", 0, NULL, &view) != EXIT_OK)
+		return;
+	if (!checklist_is_only_concern(view) || !checklist_awaits_records(view)) {
+		report_status(cli, render_status, view);
+		return;
+	}
+	json_decref(view);
+	dns_print_table(cli);
+}
+
+enum exit_status command_next_step(struct cli *cli)
+{
+	relay_stamp_forget(&cli->paths);
+	status_show_next_step(cli);
+	return output_error() == ERROR_NONE ? EXIT_OK : EXIT_FAILED;
 }
 
 /* --- doctor --- */

@@ -325,6 +325,7 @@ static void print_table(FILE *out, const json_t *table)
 
 void render_dns(FILE *out, const json_t *view)
 {
+	const json_t *records = json_object_get(view, "dns_records");
 	json_t *tables = dns_tables_new(view), *table;
 	size_t i;
 
@@ -336,6 +337,11 @@ void render_dns(FILE *out, const json_t *view)
 		fputs(i > 0 ? "\n" : "", out);
 		print_table(out, table);
 	}
+	if (find_by_field(records, "state", "missing") != NULL ||
+	        find_by_field(records, "state", "change") != NULL)
+		fputs(_("\nWhen the records are published, run:\n"
+		        "  meshctl check\n"),
+		        out);
 	json_decref(tables);
 }
 

@@ -222,6 +222,7 @@ require_resolver() {
 # Each script in setup/ sets $part, announces every change with plan_change, records it with journal, and ends
 # with finish. With --dry-run it changes nothing. meshctl shows the dry run's output, asks for confirmation,
 # and reruns the script with that output in MESHD_PLAN. Exit status 2 means invalid arguments.
+# MESHD_NEW_SERVER is set if meshctl runs `init` in between. The plan is then a summary, and is not repeated.
 
 check=no   # yes if --dry-run was given
 missing=no # yes once a change has been planned
@@ -243,6 +244,10 @@ announce() {
 # plan_change FORMAT [ARG...]: announces a change as a list item. Succeeds if the caller should make the
 # change, and fails with --dry-run.
 plan_change() {
+	if [ -n "${MESHD_NEW_SERVER:-}" ] && [ $check = no ]; then
+		missing=yes
+		return
+	fi
 	if [ $missing = no ] && [ $check = no ]; then
 		[ -n "${MESHD_PLAN:-}" ] || info "Making these changes:"
 	elif [ $missing = no ]; then
@@ -332,6 +337,18 @@ replace_line() (
 	write_file "$1" "${text%.}"
 )
 
+# install_packages PACKAGE...: skips recommended packages, or wireguard-tools would pull in a kernel.
+install_packages() {
+	command -v apt-get >/dev/null || die "Install these packages first: %s" "$*"
+	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
+		install "$@" 2>&1) ||
+		die "apt-get failed:
+			%s
+			To refresh the package lists, run:
+			  apt update
+			Then run this command again." "$(quote "$output" | tail -n 5)"
+}
+
 # restart SERVICE: restarts SERVICE now and records that undo must restart it too.
 restart() {
 	journal restart "$1"
@@ -378,7 +395,7 @@ finish() {
 		info "No changes are needed."
 	elif [ $check = no ]; then
 		info "Done. Checking the result, which takes a few seconds."
-		meshctl --net "$net" check </dev/null 2>/dev/null || [ $? != 3 ] || # 3 means UNKNOWN
+		meshctl --net "$net" next-step </dev/null 2>/dev/null ||
 			info "Could not check the result because meshd is not responding. To see why, run:
 				  meshctl doctor"
 	else

@@ -4,7 +4,7 @@
 # The managed VPN (see cli/vpn.h). PEER is a friend's VPN address. Each HOST is a public name or address for
 # that friend; empty ones are ignored.
 #	vpn.sh check tinc|wireguard		fails if this machine cannot run the VPN; changes nothing
-#	vpn.sh create tinc|wireguard yes|ask	"yes" installs missing packages without asking
+#	vpn.sh create tinc|wireguard yes|no	"yes" installs missing packages
 #	vpn.sh install tinc|wireguard		installs the packages after restoring a backup
 #	vpn.sh check-peer PEER KEY		fails if add-peer would break another link
 #	vpn.sh add-peer PEER KEY HOST...
@@ -37,23 +37,17 @@ has_peers() {
 	[ -n "$peer_files" ]
 }
 
-# require_program PROGRAM PACKAGE: notes PACKAGE for install_packages, if PROGRAM is missing.
+# require_program PROGRAM PACKAGE: notes PACKAGE for install_missing, if PROGRAM is missing.
 require_program() {
 	command -v "$1" >/dev/null || packages="${packages:+$packages }$2"
 }
 
-install_packages() {
+install_missing() {
 	[ -n "$packages" ] || return 0
-	if [ "$may_install" != yes ] && [ -t 0 ]; then
-		translate "The VPN needs these packages: %s. Install them? [Y/n]" "$packages" | tr '\n' ' '
-		read -r answer
-		case $answer in '' | [YySs]*) may_install=yes ;; esac
-	fi
 	[ "$may_install" = yes ] || die "Install these packages first: %s" "$packages"
-	# Skip recommended packages, or wireguard-tools would pull in a kernel.
+	info "Installing %s." "$packages"
 	# shellcheck disable=SC2086 # split into words
-	apt-get install -y --no-install-recommends $packages ||
-		die "Install these packages first: %s" "$packages"
+	install_packages $packages
 }
 
 # require_tun: exits unless /dev/net/tun can be opened. In containers it is often missing or forbidden.
@@ -70,7 +64,7 @@ check_machine() {
 	check_requirements
 }
 
-# install_all yes|ask
+# install_all yes|no
 install_all() {
 	check_machine
 	packages='' may_install=$1

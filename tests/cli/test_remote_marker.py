@@ -56,7 +56,7 @@ def test_scripts_add_net_to_unmarked_commands_only(server, local):
 @pytest.mark.parametrize("lang", ["C", "es"])
 def test_meshctl_adds_net_to_unmarked_commands_only(server, key_line_of, local, lang):
     output = server.ok("--net=libre", "friend", "add", key_line_of("ana"), lang=lang)
-    assert "\n  meshctl friend add\n" in output and f"\n  {local} status\n" in output
+    assert "\n  meshctl friend add\n" in output and f"\n  {local} domain add " in output
 
 
 def test_marker_is_stripped_from_json_and_outage_notices(server, local):

@@ -186,7 +186,7 @@ def test_zone_counts_as_missing_without_soa_serial(blank, answer, verdict):
     assert run_lib(blank, code, "C") == verdict
 
 
-@pytest.mark.parametrize("status", range(4))
+@pytest.mark.parametrize("status", range(2))
 def test_setup_says_if_its_result_was_not_tested(blank, status):
     output = run_lib(blank, f"meshctl() {{ return {status}; }}; net=libre check=no missing=yes; finish", "C")
-    assert ("Could not check" in output) == (status == 3)
+    assert ("Could not check" in output) == (status != 0)

@@ -75,9 +75,11 @@ set_up_exit() {
 	ensure_setting outbound_bounces yes
 	part=relay
 	[ "$missing" = yes ] || [ "$check" = no ] || return 0
-	print_exit_risks
-	warn_of_dkim_signer
-	advise_resolver
+	if [ "$is_dedicated" = no ] || [ -n "$domains" ]; then # this run may have added domains
+		print_exit_risks
+		advise_resolver
+	fi
+	[ -z "$domains" ] || warn_of_dkim_signer
 	[ "$missing" = yes ] && [ "$check" = no ] || return 0
 	meshctl --net "$net" relay-config
 	wait_for_outbound_port

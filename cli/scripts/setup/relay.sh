@@ -25,17 +25,6 @@ installed_packages() {
 	dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed //p'
 }
 
-install_packages() {
-	command -v apt-get >/dev/null || die "Install these packages first: %s" "$*"
-	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
-		install "$@" 2>&1) ||
-		die "apt-get failed:
-			%s
-			To refresh the package lists, run:
-			  apt update
-			Then run setup again." "$(quote "$output" | tail -n 5)"
-}
-
 # conflicting_package: prints an installed package that apt would remove for Postfix. Exim's configuration
 # conflicts with Postfix even without the daemon.
 conflicting_package() {
@@ -224,7 +213,7 @@ choose_certificate() {
 	else
 		answer=$(likely_certificate)
 	fi
-	! can_ask || ask_certificate "$answer"
+	if can_ask && { [ -z "$answer" ] || [ -n "$certificate" ]; }; then ask_certificate "$answer"; fi
 	[ -n "$answer" ] ||
 		die "The relay must present the same certificate as your mail server (%s). Run:
 			  meshctl config set certificate KEY_FILE CHAIN_FILE
@@ -300,12 +289,19 @@ is_behind_relay() {
 		relay_is_running
 }
 
+plan_certificate() {
+	[ -z "$certificate" ] && ! in_image || return 0
+	detected=$(likely_certificate)
+	[ -z "$detected" ] || ensure_setting certificate "$detected"
+}
+
 # plan_move: the --dry-run counterpart of move_server_behind_relay.
 plan_move() {
 	if [ "$server_port" = 25 ]; then
 		plan_change "Put the relay in front of your mail server (%s), which must move to port %s.
 			Setup will show you how. It never edits your server's configuration." \
 			"$server" "$HOME_PORT" || print_relay_limitations
+		plan_certificate
 		relayed=$(relayed_domains)
 		[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	elif [ -e "$rollback_file" ] && [ -z "${MESHD_IN_DOCTOR:-}" ] && ! port_25_is_open; then
@@ -432,7 +428,7 @@ report_errors() {
 
 require_preconditions() {
 	require_public_address
-	[ -e "$etc/tls.pem" ] || die "%s/tls.pem is missing. To create it, run:
+	[ -e "$etc/tls.pem" ] || [ -n "${MESHD_NEW_SERVER:-}" ] || die "%s/tls.pem is missing. To create it, run:
 		  meshctl init" "$etc"
 	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
 		die "This machine is already a relay for the network %s, and it can relay for only one." \
@@ -449,8 +445,20 @@ test_port_25() {
 	test_firewall || exit $PORT_IS_CLOSED
 }
 
+# plan_new_server: the dry run on a machine where `init` has yet to run.
+plan_new_server() {
+	plan_change "Name this server %s, at %s. (Use --name to change that.)" "$name" "${public4:-auto}" || :
+	has_address "$vpn_address" || plan_change "Install a VPN, on port 655." || :
+	plan_change "Install Postfix, and receive mail on port 25 for the servers that you add." || :
+	[ "${is_exit:-no}" = no ] ||
+		plan_change "Send their outbound mail, to at most %s recipients a day each." "$outbound_limit" || :
+	! port_25_is_taken || plan_change "Show you how to move your mail server off port 25." || :
+	finish
+}
+
 main() {
 	require_preconditions
+	[ -z "${MESHD_NEW_SERVER:-}" ] || [ "$check" = no ] || plan_new_server
 	choose_home_port
 	find_mail_server
 	[ -z "$server_port" ] || announce_vpn_trust "$server_port"
@@ -484,7 +492,11 @@ main() {
 		test_mail_to_friends
 	fi
 	advise_low_port
-	finish
+	if [ -z "$friend_addresses" ] && [ "$check" = no ] && [ "$missing" = yes ]; then
+		info "Done." # meshctl goes on to the key lines
+	else
+		finish
+	fi
 }
 
 [ "$(id -u)" = 0 ] || die "This command must be run as root."

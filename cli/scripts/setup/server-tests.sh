@@ -380,6 +380,7 @@ test_firewall() {
 	else
 		announce "%s" "$(print_firewall_fix)"
 	fi
+	[ -n "$friend_addresses" ] || return 0 # the next steps test the port
 	untested "Port 25 from the Internet. Your friends' servers will test it. For the result, run:
 		  meshctl status"
 }

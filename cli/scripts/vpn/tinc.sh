@@ -23,7 +23,7 @@ check_requirements() {
 
 install_programs() {
 	require_program tincd tinc
-	install_packages
+	install_missing
 }
 
 # write_hooks DIRECTORY: writes the scripts that tinc runs. Only tinc-up runs as root, so the service

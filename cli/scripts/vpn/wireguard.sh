@@ -29,7 +29,7 @@ install_programs() {
 	[ "$vpn_interface" = "$net" ] || die "With WireGuard, the network name is limited to 15 characters."
 	require_program wg-quick wireguard-tools
 	kernel_has_wireguard || require_program wireguard-go wireguard-go
-	install_packages
+	install_missing
 }
 
 write_conf() (

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Parts of `meshctl init` that `meshctl setup relay` and `setup exit` share. Functions print their errors.
+ */
+#pragma once
+
+#include "cli/cli.h"
+
+/* Returns true if `word` is "--NAME" or "--NAME=VALUE" for an option of init that takes a value. */
+bool init_has_option(const char *word);
+
+/* Returns true if this machine is in no network yet. */
+bool init_is_needed(const struct cli *cli);
+
+/* Shows what will be done with the settings in `config`. Returns true to go ahead. */
+typedef bool approve_fn(const struct cli *cli, const struct config *config);
+
+/*
+ * Creates and starts a member that is about to become a relay, using cli->init_options, and selects its
+ * network in cli->paths. Changes nothing unless `approve` agrees.
+ */
+enum exit_status init_for_relay(struct cli *cli, approve_fn *approve);
+
+/* Asks for the public address and saves it, if an existing member has none. */
+enum exit_status init_ask_public_address(const struct cli *cli);

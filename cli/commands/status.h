@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The part of `meshctl check` that ends the setup commands.
+ */
+#pragma once
+
+#include "cli/cli.h"
+
+/* Waits about a minute for any friend to connect, and reports the outcome. `name` is for display. */
+void status_wait_for_friend(const struct cli *cli, const char *name);
+
+/* Runs the tests, and prints the DNS records if they are the next step, or else the status. */
+void status_show_next_step(const struct cli *cli);
