@@ -108,6 +108,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		quarantine_notice_restore(&core->notice, value);
 	} else if (has_prefix(name, PERSIST_EXIT_ADDRESS)) {
 		exit_monitor_restore(&core->exits, value);
+	} else if (has_prefix(name, PERSIST_NEW_EXIT)) {
+		exit_monitor_restore_new(&core->exits, value);
 	} else if (has_prefix(name, PERSIST_NEW_DOMAIN)) {
 		path_checks_restore(&core->path_checks, value);
 	} else if (has_prefix(name, PERSIST_POOL_KEYS)) {

@@ -70,6 +70,8 @@ void core_refresh_member(struct core *core, const uint8_t key[KEY_SIZE])
 		mx_monitor_refresh(&core->mx_monitor, &core->ctx, member->card.domains);
 	home_monitor_recheck(&core->home_monitor, &core->ctx, key);
 	canary_monitor_refresh(&core->canaries, &core->ctx, key);
+	if (core->outbound_policy.port.state != EXIT_PORT_OPEN && settings_is_exit(core->ctx.settings))
+		task_refresh(&core->ctx, JOB_EXIT_PORT, NO_SUBJECT);
 }
 
 /*
@@ -353,7 +355,8 @@ static void run_relay_roster(struct core *core)
 
 static void run_exit_monitor(struct core *core)
 {
-	struct exit_monitor_inputs inputs = {&core->members, &core->peers, &core->relay_status};
+	struct exit_monitor_inputs inputs = {
+	        &core->members, &core->peers, &core->relay_status, core->ingress.status.smarthost.login_s};
 
 	exit_monitor_run(&core->exits, &core->ctx, &inputs);
 }

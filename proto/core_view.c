@@ -49,7 +49,7 @@ struct node_view core_view_node(const struct core *core)
 	        .is_publishing = core->ctx.settings->publish && core->zone.is_ready &&
 	                         !reason_is_set(&core->zone.reason),
 	        .connected_count = health_connected_count(&inputs),
-	        .has_exit_offer = setup_has_exit_offer(core->ctx.settings, &core->members),
+	        .lacks_outbound = setup_lacks_outbound(core->ctx.settings, &inputs),
 	        .route_count = core->routes.count,
 	        .publishers = delegation_publishers(&core->delegation),
 	};

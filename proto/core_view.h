@@ -38,7 +38,7 @@ struct node_view {
 	const uint8_t *only_link;   /* the friend that is our only path to the publishers, or NULL */
 	uint16_t ingress_port;      /* port that relays deliver to; 0 if not known yet */
 	const struct ingress_monitor *ingress; /* NULL without local domains or before the first status */
-	bool has_exit_offer;                   /* see setup_has_exit_offer() */
+	bool lacks_outbound;                   /* see setup_lacks_outbound() */
 	bool is_publishing;                    /* the zone is being served */
 	unsigned member_count;                 /* including this server */
 	unsigned connected_count;

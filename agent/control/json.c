@@ -479,7 +479,7 @@ static void add_setup(json_t *object, const struct node_view *node)
 	json_t *missing = json_object();
 
 	set_optional_text(object, "setup_step", setup_step_names[node->health.step]);
-	set_flag(missing, "outbound", is_home && node->has_exit_offer && node->settings->exit_count == 0);
+	set_flag(missing, "outbound", is_home && node->lacks_outbound);
 	set_flag(missing, "alerts", is_home && !settings_want_alerts(node->settings));
 	set(object, "still_missing", missing);
 }

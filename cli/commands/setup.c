@@ -84,8 +84,39 @@ static enum exit_status run_part(const struct cli *cli, const char *script, bool
 	return status == 0 ? EXIT_OK : EXIT_FAILED;
 }
 
+static bool is_outside_address(const struct settings *settings, const char *address)
+{
+	return mail_address_check(address, strlen(address)) == RESULT_OK && strchr(address, '#') == NULL &&
+	       !config_claims(settings, mail_address_domain(address).text);
+}
+
+/*
+ * For `setup outbound`, asks for an alert address if there is none, and passes it in MESHD_ALERT_TO. A lone
+ * exit has no other server to test port 25 with. Returns true if one was given, which confirms the plan.
+ */
+static bool ask_alert_address(const struct cli *cli, const struct settings *settings)
+{
+	char answer[sizeof settings->alert_to + 1];
+
+	if (strcmp(cli->argv[0], "outbound") != 0 || !cli_is_interactive(cli) ||
+	        settings->alert_to[0] != '\0')
+		return false;
+	for (;;) {
+		print("%s ", _("To continue, enter your address at another provider, for alerts:"));
+		fflush(stdout);
+		if (fgets(answer, sizeof answer, stdin) == NULL || answer[0] == '\n')
+			return false;
+		answer[strcspn(answer, " \r\n")] = '\0';
+		if (is_outside_address(settings, answer))
+			break;
+		print("%s", _("That is not an email address outside your domains.\n"));
+	}
+	MEMORY(setenv("MESHD_ALERT_TO", answer, 1) == 0);
+	return true;
+}
+
 /* Shows the script's planned changes, if any, and asks for confirmation. Returns true to run the script. */
-static bool confirm_plan(const struct cli *cli, const char *script)
+static bool confirm_plan(const struct cli *cli, const struct config *config, const char *script)
 {
 	const char *argv[SCRIPT_WORDS_MAX];
 	struct process_result plan;
@@ -102,8 +133,9 @@ static bool confirm_plan(const struct cli *cli, const char *script)
 	} else {
 		print("%s", plan.output);
 		MEMORY(setenv("MESHD_PLAN", plan.output, 1) == 0);
-		is_confirmed = confirm(
-		        _("Make these changes?"), _("To apply the changes without confirmation, add --yes."));
+		is_confirmed = ask_alert_address(cli, &config->settings) ||
+		               confirm(_("Make these changes?"),
+		                       _("To apply the changes without confirmation, add --yes."));
 	}
 	free(plan.output);
 	return is_confirmed;
@@ -126,7 +158,8 @@ static char *script_new(const struct cli *cli, const struct config *config)
 	return NULL;
 }
 
-static enum exit_status print_or_run_script(const struct cli *cli, const char *script, bool is_approved)
+static enum exit_status print_or_run_script(
+        const struct cli *cli, const struct config *config, const char *script, bool is_approved)
 {
 	if (cli_option(cli, "--print") != NULL) {
 		if (cli->is_json)
@@ -137,7 +170,7 @@ static enum exit_status print_or_run_script(const struct cli *cli, const char *s
 	}
 	if (cli_option(cli, "--dry-run") != NULL)
 		return run_part(cli, script, true);
-	return is_approved || confirm_plan(cli, script) ? run_part(cli, script, false) : EXIT_FAILED;
+	return is_approved || confirm_plan(cli, config, script) ? run_part(cli, script, false) : EXIT_FAILED;
 }
 
 static bool is_relay_part(const struct cli *cli)
@@ -156,7 +189,7 @@ static enum exit_status set_up_part(const struct cli *cli, bool is_approved)
 	struct config config;
 	char *script = load_config(cli, &config) ? script_new(cli, &config) : NULL;
 	enum exit_status status =
-	        script != NULL ? print_or_run_script(cli, script, is_approved) : EXIT_FAILED;
+	        script != NULL ? print_or_run_script(cli, &config, script, is_approved) : EXIT_FAILED;
 
 	if (status == EXIT_OK && starts_relay(cli) && config.settings.friend_count == 0 && !cli->is_json)
 		status = friend_invite(cli, cli_is_interactive(cli));
@@ -168,7 +201,7 @@ static enum exit_status set_up_part(const struct cli *cli, bool is_approved)
 static bool approve_new_relay(const struct cli *cli, const struct config *config)
 {
 	char *script = script_new(cli, config);
-	bool is_approved = script != NULL && starts_relay(cli) && confirm_plan(cli, script);
+	bool is_approved = script != NULL && starts_relay(cli) && confirm_plan(cli, config, script);
 
 	if (script != NULL && !starts_relay(cli))
 		run_part(cli, script, true);

@@ -151,7 +151,8 @@ static struct blockage find_blockage(const struct context *ctx, const struct hea
 	 * Report a missing smarthost setting only if the last login came from this host. Otherwise, setup is
 	 * unfinished or the sender is in a container.
 	 */
-	if (queue->lacks_smarthost && !queue->is_unavailable && address_is_loopback(&port->login_client))
+	if (queue->lacks_smarthost && inputs->exits->new_since_s == 0 && !queue->is_unavailable &&
+	        address_is_loopback(&port->login_client))
 		return (struct blockage){"no_smarthost", 0, NULL};
 	if (port->failed_logins >= FAILURE_THRESHOLD && port->failed_login_s >= recent_s)
 		return (struct blockage){"login", port->failed_logins, NULL};

@@ -53,10 +53,12 @@ bool setup_expects(const struct members *members, const struct mx_status *mx, co
 	return false;
 }
 
-bool setup_has_exit_offer(const struct settings *settings, const struct members *members)
+bool setup_lacks_outbound(const struct settings *settings, const struct health_inputs *inputs)
 {
+	if (settings->exit_count > 0)
+		return inputs->exits->new_since_s != 0 && inputs->home_queue->lacks_smarthost;
 	for (unsigned i = 0; i < settings->friend_count; i++) {
-		const struct member *friend = members_find(members, settings->friends[i].key);
+		const struct member *friend = members_find(inputs->members, settings->friends[i].key);
 
 		if (settings->friends[i].is_allowed && friend != NULL && friend->card.offers_outbound &&
 		        friend->card.domains.length == 0)

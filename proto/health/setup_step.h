@@ -30,5 +30,8 @@ extern const char *const setup_step_names[SETUP_STEPS];
 /* Returns true if `finding` is normal for a new domain and puts no mail at risk. `mx` may be NULL. */
 bool setup_expects(const struct members *members, const struct mx_status *mx, const struct finding *finding);
 
-/* Returns true if an allowed friend without domains, such as the operator's own VPS, offers an exit. */
-bool setup_has_exit_offer(const struct settings *settings, const struct members *members);
+/*
+ * Returns true if the mail server has yet to switch to a new exit, or if we have none although a friend
+ * without domains, such as the operator's own VPS, offers one.
+ */
+bool setup_lacks_outbound(const struct settings *settings, const struct health_inputs *inputs);

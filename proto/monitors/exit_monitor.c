@@ -202,6 +202,29 @@ static bool same_spf_inputs(const struct exit_target *a, const struct exit_targe
 	       address_compare(&a->address, &b->address) == 0;
 }
 
+static const struct field new_fields[] = {FIELD(FIELD_UINT, struct exit_monitor, new_since_s, INT64_MAX)};
+static const struct schema new_schema = {SCHEMA(struct exit_monitor, new_fields)};
+
+void exit_monitor_restore_new(struct exit_monitor *monitor, struct bytes value)
+{
+	struct exit_monitor record = {.count = 0};
+
+	if (persist_decode(value, &new_schema, &record))
+		monitor->new_since_s = record.new_since_s;
+}
+
+static void update_new(struct exit_monitor *monitor, struct context *ctx, int64_t login_s)
+{
+	if (monitor->had_no_exits && ctx->settings->exit_count > 0) {
+		monitor->new_since_s = max_ms(ctx->now.wall_ms / 1000, 1);
+		persist_put(ctx, PERSIST_NEW_EXIT, text_bytes(""), &new_schema, monitor);
+	} else if (monitor->new_since_s != 0 && login_s >= monitor->new_since_s) {
+		monitor->new_since_s = 0;
+		persist_delete(ctx, PERSIST_NEW_EXIT, text_bytes(""));
+	}
+	monitor->had_no_exits = ctx->settings->exit_count == 0;
+}
+
 void exit_monitor_run(
         struct exit_monitor *monitor, struct context *ctx, const struct exit_monitor_inputs *inputs)
 {
@@ -210,6 +233,7 @@ void exit_monitor_run(
 	struct exit_monitor found;
 	bool have_senders_changed;
 
+	update_new(monitor, ctx, inputs->login_s);
 	find_targets(&found, settings, inputs);
 	if (found.count == 0 && monitor->count == 0 && monitor->used_count == 0)
 		return;

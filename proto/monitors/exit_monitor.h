@@ -18,6 +18,7 @@
 #include "proto/task.h"
 
 #define PERSIST_EXIT_ADDRESS "exit-address "
+#define PERSIST_NEW_EXIT "new-exit "
 
 enum {
 	EXIT_TARGETS_MAX = EXITS_MAX + CARD_SELECTED_MAX,        /* only our relays can offer us an exit */
@@ -29,6 +30,7 @@ struct exit_monitor_inputs {
 	const struct members *members;
 	const struct peers *peers;
 	const struct relay_status *reports;
+	int64_t login_s; /* the mail server's last login at the smarthost port (Unix time), or 0 */
 };
 
 /* An exit's state according to its card, session and report. A change triggers a new probe or SPF lookup. */
@@ -49,6 +51,9 @@ struct exit_monitor {
 	unsigned count;
 	struct address used[USED_ADDRESSES_MAX]; /* addresses of current and former exits */
 	unsigned used_count;
+	bool had_no_exits; /* at the previous run */
+	/* When the first exit was added (Unix time); 0 if unknown, or once the mail server has logged in. */
+	int64_t new_since_s;
 };
 
 /* Returns the exit's source address, or an empty one if unknown. `report` may be NULL. */
@@ -56,6 +61,9 @@ struct address exit_address(const struct card *card, const struct exit_report *r
 
 /* Restores a record of the kind PERSIST_EXIT_ADDRESS. */
 void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value);
+
+/* Restores the record PERSIST_NEW_EXIT. */
+void exit_monitor_restore_new(struct exit_monitor *monitor, struct bytes value);
 
 /* Updates the targets from the settings and from the exits' cards and reports. */
 void exit_monitor_run(

@@ -12,7 +12,10 @@ from pathlib import Path
 import pytest
 
 SPF = {"purpose": "spf", "state": "ok", "line": 'luz.example. TXT "v=spf1 x"'}
-WORKS = {"outbound": {"is_listening": True, "exits": [{"state": "untested", "probe": {"is_accepted": True}}]}}
+ACCEPTS = {"name": "ana", "state": "untested", "probe": {"is_accepted": True}}
+READY = {**ACCEPTS, "report": {"port": "open"}}
+BLOCKED = {"name": "eva", "state": "broken", "report": {"port": "blocked"}}
+WORKS = {"outbound": {"is_listening": True, "exits": [READY, {**READY, "name": "eva"}]}}
 STUBS = {
     "id": "echo 0",
     "chgrp": ":",
@@ -149,14 +152,38 @@ def test_warns_about_dynamic_address_without_pool(setup):
     "fault",
     [
         {"is_listening": False},
-        {"exits": [{"state": "untested"}]},
-        {"exits": [{"state": "broken", "probe": {"is_accepted": True}}]},
+        {"exits": [{**READY, "probe": {}}]},
+        {"exits": [{**READY, "state": "broken"}]},
+        {"exits": [BLOCKED]},
     ],
 )
 def test_prints_no_server_settings_until_an_exit_works(setup, fault):
     setup.write(**{"answer.check": {"outbound": {**WORKS["outbound"], **fault}}})
     output = setup.run()
-    assert "don't reconfigure your mail server" in output and setup.password() not in output
+    assert "don't reconfigure your mail server" in output and "AUTH" not in output
+    assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
+
+
+def set_exits(setup, *exits):
+    setup.write(**{"answer.check": {"outbound": {"is_listening": True, "exits": exits}}})
+
+
+@pytest.mark.parametrize(
+    "before, wanted, status", [("eva", "eva", 1), ("ana", "eva", 1), ("ana", "ana eva", 0)]
+)
+def test_blocked_port_undoes_only_what_this_run_added(setup, before, wanted, status):
+    setup.run(before)
+    password = setup.password()
+    set_exits(setup, READY, BLOCKED)
+    output = setup.run(*wanted.split())
+    assert "eva cannot reach port 25" in output and output.endswith(f"status {status}")
+    assert setup.conf.read_text() == f"name luz\nexit {before}\n" and setup.password() == password
+
+
+def test_untested_exit_is_not_called_ready(setup):
+    set_exits(setup, ACCEPTS)
+    output = setup.run("ana")
+    assert "Not tested: whether ana" in output and "ready" not in output.lower()
 
 
 @pytest.mark.parametrize(

@@ -121,7 +121,7 @@ def test_setup_without_exit_prints_command_for_friend(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
     assert "must be one of: Postfix" in output
     output = community.run("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
-    assert "InternalHosts" in output and "without checking DANE" in output
+    assert "InternalHosts" not in output and "lending" not in output
 
 
 def test_setup_changes_nothing_until_spf_is_published(community, luz):
@@ -134,13 +134,18 @@ def test_setup_changes_nothing_until_spf_is_published(community, luz):
     assert luz.read(CONF) == before and not luz.sh(f"ls {PASSWORD} 2>/dev/null", check=False)
 
 
-def test_postfix_sends_after_interactive_setup(community, luz):
+def test_postfix_sends_after_setup_without_alert_address(community, luz):
     before = luz.sh("cat /etc/postfix/*.cf")
     with luz.terminal("meshctl", "setup", "outbound") as terminal:
-        assert '"exit vps" in' in terminal.read_until("Make these changes?")
+        assert '"exit vps" in' in terminal.read_until("for alerts:")
+        terminal.type("\n")
+        terminal.read_until("Make these changes?")
         terminal.type("y\n")
         outbound_setup.publish_spf(community, terminal.read_until("Waiting for DNS"))
-        output = terminal.read_until("Finally, send a message")
+        assert "relayhost" not in terminal.read_until("no mail server to test port 25")
+        terminal.wait()
+    output = luz.sh(SETUP)
+    assert "Not tested: whether vps can reach port 25" in output
     assert luz.sh("cat /etc/postfix/*.cf") == before
     assert community.status("luz")["outbound"]["state"] == "untested"
     outbound_setup.run_printed_commands(luz, output)
@@ -465,7 +470,7 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
     output = luz.sh(f"{SETUP} --server {suite}")
     *firewall, (_, settings), _, _ = outbound_setup.printed_blocks(
-        output.partition("Your exits are ready")[2]
+        output.partition("Ready: ")[2].replace("  meshctl dns\n", "")
     )
     assert bool(firewall) == (suite == "docker-mailserver"), "one firewall rule should cover all suites"
     for _, commands in firewall:

@@ -28,6 +28,9 @@ class Terminal:
         self._process.wait()
         os.close(self._leader)
 
+    def wait(self):
+        return self._process.wait(60)
+
     def type(self, keys):
         os.write(self._leader, keys.encode())
 

@@ -18,6 +18,7 @@ part=smarthost
 
 OFFER_WAIT_S=20
 EXIT_WAIT_S=90
+PORT_WAIT_S=15
 SPF_INTERVAL_S=10
 EXITS_MAX=8
 conf=$etc/meshd.conf
@@ -149,15 +150,7 @@ print_outbound_limitations() {
 
 ensure_exits() {
 	[ "$exits" != "$(configured_exits | tr ' ' '\n' | sort | xargs)" ] || return 0
-	plan_change "Set \"%s\" in %s.
-		Your exits will be able to read your outbound mail and send mail in your name." \
-		"exit $exits" "$conf" || return 0
-	for exit in $(configured_exits); do
-		has_word "$exits" "$exit" ||
-			info "%s is no longer your exit. Remove its address from your SPF records.
-				You can look up the address with:
-				  meshctl check" "$exit"
-	done
+	plan_change "Set \"%s\" in %s." "exit $exits" "$conf" || return 0
 	# shellcheck disable=SC2086 # split into words
 	write_exits "$conf" $exits
 }
@@ -172,24 +165,128 @@ ensure_password() {
 	replace_file "$password_file.new" "$password_file"
 }
 
+# save_settings: remembers what this run may change, and restores it unless the run ends with keep_settings.
+# Earlier settings must survive a failed test, since the mail server may be using them.
+save_settings() {
+	old_exits=$(configured_exits) had_password=no
+	[ ! -e "$password_file" ] || had_password=yes
+	trap restore_settings EXIT
+	trap 'echo; exit 1' HUP INT TERM
+}
+
+restore_settings() {
+	# shellcheck disable=SC2086 # split into words
+	[ "$old_exits" = "$(configured_exits)" ] || write_exits "$conf" $old_exits
+	[ $had_password = yes ] || rm -f "$password_file"
+	[ -z "${MESHD_ALERT_TO:-}" ] || replace_line "$conf" "alert_to $MESHD_ALERT_TO"
+	reload_meshd
+	[ "$missing" = no ] || query_meshd check >/dev/null || : # lets meshd see that the port has closed
+}
+
+keep_settings() {
+	trap - EXIT
+	has_line "$journal_dir/$part" "smarthost$tab$etc" || journal smarthost "$etc"
+	for exit in $old_exits; do
+		has_word "$exits" "$exit" ||
+			info "%s is no longer your exit. Remove its address from your SPF records.
+				You can look up the address with:
+				  meshctl check" "$exit"
+	done
+}
+
+# Without systemd, meshd notices a change within seconds.
+reload_meshd() {
+	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
+}
+
 # --- The test ---
 
-# outbound_works status|check
-outbound_works() {
-	query_meshd "$1" | jq -e '.outbound
-		| .is_listening and any(.exits[]?; .probe.is_accepted and .state != "broken")' >/dev/null
+# exits_with CONDITION: prints those of $exits whose entry in $outbound satisfies a jq condition.
+exits_with() {
+	printf %s "$outbound" | jq -r --arg exits "$exits" \
+		"[select(.is_listening).exits[]? | select($1).name
+		| select(IN(\$exits | split(\" \")[]))] | join(\" \")"
+}
+
+# read_exits status|check: sets $ready, $blocked and $untested, by the state of each exit's port 25. Fails if
+# all three are empty.
+read_exits() {
+	outbound=$(query_meshd "$1" | jq .outbound)
+	accepts='.probe.is_accepted and .state != "broken"'
+	ready=$(exits_with "$accepts and .report.port == \"open\"")
+	untested=$(exits_with "$accepts and .report.port != \"open\"")
+	blocked=$(exits_with '.report.port == "blocked"')
+	[ -n "$ready$untested$blocked" ]
+}
+
+# has_ready_exit status|check
+has_ready_exit() {
+	read_exits "$1" && [ -n "$ready" ]
+}
+
+# The test alert goes through an exit, which first tries port 25 of the recipient's server. Each check also
+# makes the exit repeat a test that has failed.
+test_exits() {
+	if [ "$missing" = no ] && has_ready_exit status; then return 0; fi
+	info "Testing the exits. This can take a minute."
+	reload_meshd
+	retry $EXIT_WAIT_S read_exits check || return 0
+	if [ -n "${MESHD_ALERT_TO:-}" ]; then
+		meshctl --net "$net" config set -- alert_to "$MESHD_ALERT_TO" >/dev/null
+	fi
+	[ -z "$ready" ] && { [ -n "$blocked" ] || matches '^[[:blank:]]*alert_to' "$conf"; } || return 0
+	retry $PORT_WAIT_S has_ready_exit check || :
+}
+
+explain_blocked_port() {
+	die "%s cannot reach port 25, so don't reconfigure your mail server, and keep any
+		smarthost that you have. Your settings are unchanged. Incoming mail is not
+		affected, but that exit cannot send you outage notices.
+		Ask its provider to open outgoing port 25, then run:
+		  %s
+		Or, to only receive mail there, remove it from your SPF record and, on %s, run:
+		  {remote}meshctl config set outbound_limit no" "$blocked" "$this_command" "$blocked"
+}
+
+# A script cannot be asked for an address, and gets the settings as it always has.
+explain_untested_port() {
+	[ -z "${MESHD_PLAN:-}" ] || [ ! -t 1 ] ||
+		die "%s found no mail server to test port 25 with. Your settings are unchanged.
+			To try again with a working alert address at another provider, run:
+			  %s" "$untested" "$this_command"
+	info "Not tested: whether %s can reach port 25, which many providers block.
+		Before you give up a working smarthost, test it with your address at another provider:
+		  meshctl config set alert_to ADDRESS
+		  %s" "$untested" "$this_command"
+}
+
+# drop_blocked_exits: takes back the blocked exits that this run added alongside a working one.
+drop_blocked_exits() {
+	for exit in $blocked; do
+		info "%s cannot reach port 25, so it will not be used." "$exit"
+		! has_word "$old_exits" "$exit" || continue
+		exits=$(echo " $exits " | sed "s/ $exit / /" | xargs)
+		# shellcheck disable=SC2086 # split into words
+		write_exits "$conf" $exits
+	done
 }
 
 require_working_exit() {
-	if [ "$missing" = no ] && outbound_works status; then return 0; fi
-	info "Testing the exits. This takes a few seconds."
-	# Without systemd, meshd notices the change within seconds.
-	[ "$missing" = no ] || systemctl try-reload-or-restart "meshd@$net" 2>/dev/null || :
-	! retry $EXIT_WAIT_S outbound_works check || return 0
-	meshctl --net "$net" status || :
-	die "Outbound mail is not working yet, so don't reconfigure your mail server.
-		Fix the problem shown above, then run:
-		  %s" "$this_command"
+	test_exits
+	if [ -n "$ready" ]; then
+		drop_blocked_exits
+		info "Ready: %s can reach other mail servers on port 25." "$ready"
+		[ -z "${MESHD_ALERT_TO:-}" ] || info "A test alert is on its way."
+	elif [ -n "$blocked" ]; then
+		explain_blocked_port
+	elif [ -n "$untested" ]; then
+		explain_untested_port
+	else
+		meshctl --net "$net" status || :
+		die "Outbound mail is not working yet, so don't reconfigure your mail server.
+			Fix the problem shown above, then run:
+			  %s" "$this_command"
+	fi
 }
 
 # --- Bounces and auto-replies ---
@@ -234,7 +331,7 @@ set +f
 warn_of_dynamic_addresses
 if [ "$check" = no ]; then
 	require_spf
-	has_line "$journal_dir/$part" "smarthost$tab$etc" || journal smarthost "$etc"
+	save_settings
 fi
 ensure_exits
 ensure_password
@@ -243,6 +340,7 @@ if [ "$check" = yes ]; then
 	finish
 else
 	require_working_exit
+	keep_settings
 	advise_null_sender
 	print_smarthost_lines "$(head -n 1 "$password_file")"
 fi

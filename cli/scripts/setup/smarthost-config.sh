@@ -296,7 +296,6 @@ print_smarthost_lines() {
 			  meshctl setup outbound" "$password_file"
 		;;
 	esac
-	info "Your exits are ready."
 	! is_container || print_container_firewall
 	case $server in
 	Postfix) print_postfix ;;
