@@ -29,7 +29,7 @@ def test_friend_add_asks_for_consent(server, key_line_of, answer, is_allowed):
         question = terminal.read_until("[y/N]")
         assert "can read" in question and "SPF" in question
         terminal.type(f"{answer}\n")
-        terminal.read_until("Then, on this server")
+        terminal.read_until("domain add DOMAIN")
     assert server.read("friends").split()[4:] == ["allowed"] * is_allowed
 
 

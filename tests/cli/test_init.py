@@ -14,6 +14,7 @@ import tarfile
 import pytest
 
 from tests.cli.server import NET, Server
+from tests.cli.test_scripts import fake_root
 from tests.support.terminal import Terminal
 
 
@@ -62,7 +63,7 @@ def test_invitation_sets_pool_and_first_friend(blank, key_line_of):
 def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_of):
     *fields, _ = key_line_of("ana").split()
     keyboard, terminal = pty.openpty()
-    os.write(keyboard, b"luz\n10.66.0.21\n8.8.8.8\ny\n")
+    os.write(keyboard, b"10.66.0.21\ny\n")
     command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init", *fields, "-"]
     done = subprocess.run(command, stdin=terminal, capture_output=True, text=True, env={}, timeout=60)
     os.close(keyboard)
@@ -76,17 +77,32 @@ def init_at_a_terminal(server):
     return Terminal([server.meshctl, "--prefix", server.prefix, "--net", NET, "init"], LANG="C")
 
 
-def test_init_asks_on_a_terminal_until_the_answer_is_valid(blank):
-    with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("Otherwise, press Enter:")
+def test_setup_relay_asks_for_a_public_address_until_it_is_valid(server):
+    server.stub_script("setup/relay.sh", 'echo "at $public4"\n')
+    fake_root(server)
+    with Terminal(
+        [server.meshctl, "--prefix", server.prefix, "setup", "relay"], MESHD_SHARE=server.share
+    ) as terminal:
+        terminal.read_until("Public IP address")
+        terminal.type("192.168.1.5\n8.8.8.8\n")
+        output = terminal.read_until("to do that later:")
+        terminal.type("hello\n")
+        assert "key line: not found" in terminal.read_until("to do that later:")
         terminal.type("\n")
-        terminal.read_until("Name of this server")
-        terminal.type("mail-1\nluz\n10.66.0.21\n192.168.1.5\n8.8.8.8\n")
-        output = terminal.read_until("When you have")
-    assert 'invalid name "mail-1"' in output
-    assert "192.168.1.5 is not a public address" in output
-    assert blank.read("meshd.conf").split()[:6:2] == ["name", "vpn_address", "public_address"]
-    assert "8.8.8.8" in blank.read("meshd.conf")
+        assert terminal.wait() == 0
+    assert "192.168.1.5 is not a public address" in output and "at 8.8.8.8" in output
+
+
+def test_setup_runs_init_only_after_the_plan_is_confirmed(blank):
+    blank.stub_script("setup/exit.sh", 'plan_change "Be $name." || exit 10\n')
+    fake_root(blank)
+    command = ("setup", "exit", "--name", "vps", "--vpn-address=10.66.0.22")
+    assert "Be vps." in blank.fails(*command, stdin="n\n")
+    assert "Be vps." in blank.fails(*command, "--dry-run", stdin="y\n")
+    assert not (blank.prefix / "etc").exists()
+    output = blank.ok(*command, "--yes")
+    assert output.count("Be vps.") == 1 and blank.key_line() in output
+    assert "--name applies only" in blank.refuses(*command)
 
 
 @pytest.mark.parametrize("rest", ["", "eva\n10.66.0.66\n\ny\n", "(\n" * 9000 + "eva\n", "eva"], ids=len)
@@ -94,19 +110,19 @@ def test_init_discards_text_pasted_after_key_line(blank, key_line_of, rest):
     """SPEC 12.2"""
     *fields, _ = key_line_of("ana").split()
     with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("Otherwise, press Enter:")
+        terminal.read_until("if this is the first:")
         terminal.paste(f"'{' '.join(fields)} mx.libre.example' --allow\n{rest}")
-        terminal.read_until("Name of this server")
-        terminal.type("luz\n10.66.0.21\n8.8.8.8\nn\n")
-        terminal.read_until("Then, on this server")
-    assert blank.read("meshd.conf").split()[:2] == ["name", "luz"]
+        assert "Name of" not in terminal.read_until("VPN address")
+        terminal.type("10.66.0.21\nn\n")
+        terminal.read_until("domain add DOMAIN")
+    assert blank.ok("config", "get", "vpn_address") == "10.66.0.21\n"
     assert "mx.libre.example" in blank.read("meshd.conf")
     assert blank.read("friends").split() == fields[1:5]
 
 
 def test_init_creates_nothing_after_a_damaged_key_line(blank):
     with init_at_a_terminal(blank) as terminal:
-        terminal.read_until("Otherwise, press Enter:")
+        terminal.read_until("if this is the first:")
         terminal.type("correomesh1 ana\n\n")
         terminal.read_until("the whole line")
     assert not blank.etc.exists()

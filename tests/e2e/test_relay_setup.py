@@ -156,6 +156,7 @@ def test_setup_stops_while_postfix_holds_port_25(community):
     ana = community["ana"]
     plan = run_expecting_failure(ana, "meshctl setup relay --dry-run")
     assert len(plan.splitlines()) <= 10 and "(Postfix)" in plan and "AUTH" in plan, plan
+    assert f"certificate {KEY} {CHAIN}" in plan
     assert "meshctl domain add DOMAIN" in run_expecting_failure(ana, SETUP)
     ana.sh(f"meshctl domain add ana.example; meshctl config set certificate {KEY} /etc/ssl/missing.crt")
     assert "/etc/ssl/missing.crt" in run_expecting_failure(ana, SETUP)
@@ -178,7 +179,7 @@ def test_setup_stops_while_postfix_holds_port_25(community):
 
 def test_interactive_setup_waits_for_postfix_change(community):
     ana = community["ana"]
-    ana.sh("meshctl domain remove ana.example")
+    ana.sh("meshctl domain remove ana.example; meshctl config set certificate /etc/ssl/missing.crt")
     with ana.terminal("meshctl", "setup", "relay") as terminal:
         terminal.read_until("Make these changes?")
         terminal.type("y\n")

@@ -12,10 +12,11 @@ from tests.support import container, sandbox
 from tests.support.build import SOURCE
 from tests.support.dnssec import ROOT_KEY
 from tests.support.sandbox import wait_until
-from tests.support.world import LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
+from tests.support.world import EXTERNAL_SENDER, LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
 
 SECONDS = 360
 GETTING_STARTED = "doc/getting-started.md"
+LATER = object()  # an answer that leaves the command waiting; see Member.answer()
 _PROMPT = r"\n.*(?:host|correomesh)# $"  # after the echo: bash repeats its prompt when the window is resized
 _OFFERS_DEFAULT = r"(\[Y/n\]|(?<!Progress)[?:] \[[^]\n]*\]| \[[^]\n]*\]:) \Z"  # but not apt's progress bar
 _TERMINAL_CODES = r"\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])"
@@ -50,8 +51,11 @@ class Member(System):
         world.members[name] = self
         self.domain, self.public = f"{name}.example", f"203.0.113.{number}"
         self.commands, self.transcript, self.key_line = set(), "", None
+        self.questions = 0
         self.answers = {  # keyed by prompt prefix; other prompts get their default
-            "If a friend sent you": "",
+            "Paste the other": "",
+            "Paste its": "",
+            "To continue, enter your address": EXTERNAL_SENDER,
             "Allow this friend": "y",
             "Make these changes?": "y",
             "Restore this backup?": "y",
@@ -126,16 +130,22 @@ class Member(System):
             sandbox.write(f"{self.directory}/transcript", self.transcript)
             if (answer := self._answer_to(self.transcript[answered:])) is not None:
                 answered = len(self.transcript)
+                self.questions += 1
+                if answer is LATER:
+                    break
                 os.write(self._terminal, f"{answer}\n".encode())
         return self.transcript[start:]
 
     def type(self, line, *expected):
         """Enters a command at the terminal and returns its output, which must contain each expected text.
 
-        Adds --test-networks to `meshctl init`, since documentation addresses are not public.
+        Adds --test-networks to the command that creates the member, since documentation addresses are not public.
         """
         self.commands.add(line)
-        is_init = line.startswith("meshctl init")
+        is_init = line.startswith("meshctl init") or (
+            line.startswith("meshctl setup")
+            and not self.sh_in_meshd_env("find /etc/meshd/ -name meshd.conf 2>/dev/null", check=False)
+        )
         option = f" --test-networks {PUBLIC_NETWORK}" if is_init else ""
         os.write(self._terminal, f"{line}{option}\n".encode())
         output = self._read_until_prompt()
@@ -144,6 +154,11 @@ class Member(System):
         if is_init or line == "meshctl key":
             self.key_line = re.findall(r"^correomesh1 .*$", output, re.M)[-1]  # skips an echoed paste
         return output
+
+    def answer(self, text):
+        """Answers the question that was left for LATER. Returns the rest of the command's output."""
+        os.write(self._terminal, f"{text}\n".encode())
+        return self._read_until_prompt()
 
     def press_ctrl_c(self):
         """Interrupts a command started by another thread."""

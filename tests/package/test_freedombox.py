@@ -154,11 +154,10 @@ def test_joins_relay(box, vps):
     vps.sh("systemctl disable --now postfix; rm /etc/postfix/main.cf")
     for member in (vps, box):
         member.run_long("apt install ./meshd_*.deb")
-    vps.type("meshctl init")
     vps.type("meshctl setup exit", "Done.")
-    box.answers["If a friend sent you"] = vps.key_line
+    box.answers["Paste the other"] = vps.key_line
     box.type("meshctl init")
-    vps.answers |= {"Paste": box.key_line, "Allow this friend": "n"}
+    vps.answers["Paste your"] = box.key_line
     vps.type("meshctl friend add")
     box.type(f"meshctl domain add {DOMAIN}")
     for line in re.findall(r"firewall-cmd --permanent .*", box.type("meshctl doctor", "firewall-cmd")):

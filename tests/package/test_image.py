@@ -83,12 +83,11 @@ class InFront:
         assert "vpn_address" in re.sub(".\b", "", eva.sh_in_meshd_env("man meshd.conf"))
 
     def test_two_friends_connect(self, eva, paz):
-        eva.type(f"meshctl init --vpn {self.vpn}", "meshd is running")
+        eva.type(f"meshctl init --vpn {self.vpn}", "is set up as")
         paz.type("apt install ./meshd_*.deb")
-        paz.answers["Public IP address"] = "auto"
-        paz.answers["If a friend sent you"] = eva.key_line
-        paz.type("meshctl init", "Install them?", "meshd is running")
-        eva.answers["Paste"] = paz.key_line
+        paz.answers["Paste the other"] = eva.key_line
+        paz.type("meshctl init --public-address auto", "Installing ", "is set up as")
+        eva.answers["Paste your"] = paz.key_line
         eva.type("meshctl friend add", "is now your friend")
         for member in (eva, paz):
             member.type(f"meshctl domain add {member.domain}")

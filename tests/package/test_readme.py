@@ -23,7 +23,7 @@ from tests.package.member import (
     records_in,
     step,
 )
-from tests.support import container, dnssec, sandbox
+from tests.support import container, dns_table, dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.machine import Machine
 from tests.support.prometheus import Prometheus
@@ -43,7 +43,7 @@ SUCCESS = {  # command prefix: expected output on success
     "apt install": "Setting up",
     "podman load": "Loaded image",
     "podman exec": "correomesh#",
-    "meshctl init": "meshd is running",
+    "meshctl init": "is set up as",
     "meshctl friend add": "is now your friend",
     "meshctl setup relay": "Done.",
     "meshctl setup publisher": f"is serving {POOL}",
@@ -86,9 +86,9 @@ class Friends(World):
         for name, line in commands:
             self.executed.add((name, line))
             if line == "meshctl friend add":
-                self[name].answers["Paste"] = self[next(pasted)].key_line
+                self[name].answers["Paste your"] = self[next(pasted)].key_line
             elif line == "meshctl init":
-                self[name].answers["If a friend sent you"] = self["ana"].key_line or ""
+                self[name].answers["Paste the other"] = self["ana"].key_line or ""
             expected = [text for start, text in SUCCESS.items() if line.startswith(start)]
             outputs.append(self[name].type(line, *expected))
         return "".join(outputs)
@@ -173,9 +173,14 @@ def test_add_domains_and_set_up_relays(friends):
 
 def test_add_the_records(friends):
     addresses = [f" A {member.public}" for member in friends.members.values()]
-    for command in step("### 4. Publish"):
-        output = friends.run_until(command, ". MX 50 ", *addresses)
-        friends.add_records(friends[command[0]].domain, *records_in(output))
+    records, *checks = step("### 4. Publish")
+    for member, screen in (
+        (friends["ana"], friends.run([records])),
+        (friends["luz"], friends["luz"].transcript),
+    ):
+        friends.set_zone(member.domain, dns_table.apply(friends.zones[member.domain], screen, member.domain))
+        assert all(address in friends.zones[member.domain] for address in addresses)
+    friends.run(checks)
     friends.wait_until_green()
 
 

@@ -29,7 +29,7 @@ class Terminal:
         os.close(self._leader)
 
     def wait(self):
-        return self._process.wait(60)
+        return self._process.wait(240)
 
     def type(self, keys):
         os.write(self._leader, keys.encode())

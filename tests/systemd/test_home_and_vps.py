@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the "Home server and VPS" walkthrough in doc/getting-started.md on real terminals.
 
-Then replaces the VPS per doc/how-to/replace-vps.md. Prompts get Enter unless the page says otherwise.
+Then replaces the VPS per doc/how-to/replace-vps.md. 
 
     home  Debian's Postfix behind NAT; the ISP blocks port 25 in both directions
     vps   systemd-resolved, an unqualified host name, and no mail server
@@ -17,24 +17,27 @@ import shutil
 
 import pytest
 
-from tests.package.member import SECONDS, Member, records_in, step
+from tests.package.member import LATER, SECONDS, Member, records_in, step
 from tests.package.system import add_resolved, clear_host_config
-from tests.support import acme, dns_table, dnssec, mta_sts, sandbox, smtp
+from tests.package.walkthrough import Walkthrough
+from tests.support import acme, dns_table, mta_sts, sandbox, smtp
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, provider_hostname, mailbox_messages
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, provider_hostname, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 STORY = "## Home server and VPS"
 GUIDE = "doc/how-to/replace-vps.md"
-COMMANDS_MAX = 10  # total for both machines, excluding the mail server changes
 DOMAIN = "luz.example"
 MARTA = f"marta@{DOMAIN}"
 OLD_SPF = '@ TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
 OLD_MX = "@ MX 10 mail\nmail A 203.0.113.21\n"
 PROVIDER = """add chain ip router provider { type filter hook forward priority filter; }
 add rule ip router provider tcp dport 25 drop"""
+VPS_PROVIDER = """add table ip provider
+add chain ip provider output { type filter hook output priority filter; }
+add rule ip provider output oifname wan tcp dport 25 drop"""
 
 
 def prepare(root):
@@ -51,7 +54,7 @@ def with_resolved(root):
 class Vps(Member):
     def __init__(self, world, number):
         super().__init__(world, "vps", number, "/", host="vps", prepare=with_resolved)
-        self.answers["Allow this friend"] = ""
+        self.answers["Paste its"] = LATER
 
     def log_in(self):
         self.wait_until_booted()
@@ -63,8 +66,7 @@ class Vps(Member):
 class Home(Member):
     def __init__(self, world):
         super().__init__(world, "home", 21, "/", host=f"mail.{DOMAIN}", prepare=prepare)
-        self.domain, self._world = DOMAIN, world
-        self.answers["Public IP address"] = ""
+        self.domain = DOMAIN
 
     def log_in(self):
         super().log_in()
@@ -75,34 +77,15 @@ class Home(Member):
         super().connect()
         Router(self).run("nft", "-f", "-", input=PROVIDER)
 
-    def _answer_to(self, output):
-        """Publishes the SPF record that `setup outbound` is waiting for."""
-        record, zone = re.search(r"^ +(\S+\. TXT .*)\n", output, re.M), self._world.zones[DOMAIN]
-        if record and record[1] not in zone:
-            self._world.set_zone(DOMAIN, re.sub(r".*v=spf1.*\n", "", zone) + f"{record[1]}\n")
-        return super()._answer_to(output)
 
-
-class Walkthrough(World):
+class Story(Walkthrough):
     def __init__(self, build):
-        super().__init__()
-        self._build, self.executed = build, []
-        dnssec.sign_world(self)
+        super().__init__(build)
         self.set_zone(DOMAIN, OLD_SPF + OLD_MX)
         self.require_spf()
         self.add_records("outside.example", f'@ TXT "v=spf1 ip4:{EXTERNAL} -all"')
-
-    def __getitem__(self, name):
-        return self.members[name]
-
-    def run(self, commands):
-        """Runs documented commands and pastes the key lines. Returns what the last one prints."""
-        for name, line in commands:
-            self.executed.append((name, line))
-            other = self["home" if name == "vps" else "vps"]
-            self[name].answers |= dict.fromkeys(("If a friend sent you", "Paste"), other.key_line or "")
-            output = self[name].install(self._build) if "apt install" in line else self[name].type(line)
-        return output
+        Vps(self, 22)
+        Home(self)
 
     def wait_until_green(self, name, headline, command="meshctl status"):
         output = self[name].type_until(f"{command}; echo exit=$?", headline, "OK: ", "exit=0")
@@ -121,58 +104,69 @@ class Walkthrough(World):
 
 @pytest.fixture(scope="module")
 def story(build):
-    story = Walkthrough(build)
-    sandbox.on_failure(lambda: "".join(member.diagnostics() for member in story.members.values()))
-    try:
-        for member in (Vps(story, 22), Home(story)):
-            member.log_in()
+    with Story(build).running() as story:
         yield story
-    finally:
-        for member in story.members.values():
-            print(f"=== {member.name}\n{member.transcript}")
-            member.shut_down()
 
 
 def test_make_the_vps_a_relay_and_an_exit(story):
-    assert "Done." in story.run(step("### 1. Set up"))
+    assert "meshctl init" in story.follow(step("### 1. Set up"))
 
 
-def test_vps_is_healthy_once_home_joins(story):
-    assert "luz is now your friend" in story.run(step("### 2. Connect"))
-    story.wait_until_green("vps", "relaying for friends")
+def test_exchange_key_lines(story):
+    assert "meshctl domain add" in story.follow(step("### 2. Connect"))
+    assert "luz is now your friend" in story["vps"].answer(story["home"].key_line)
+    story.assert_no_alarm()
 
 
-def test_status_prints_the_records_and_then_asks_for_a_message(story):
-    claim, status, check = step("### 3. Receive")
-    story.run([claim, status])
-    story.add_records(DOMAIN, *records_in(story["home"].type_until(status[1], ". MX 50 ")))
-    story["home"].type_until(check[1], f"delete this record: MX 10 mail.{DOMAIN}")
-    story.set_zone(DOMAIN, story.zones[DOMAIN].replace(OLD_MX, ""))
-    story.run([check])
+def test_mail_arrives_after_one_visit_to_dns(story):
+    claim, check = step("### 3. Receive")
+    table = story.follow([claim])
+    assert "Waiting for vps... connected." in table
+    story["home"].sh("systemctl restart meshd@mesh")  # the checklist survives this
+    story.publish(DOMAIN, table)
+    wait_until("it reconnects", lambda: "not connected" not in story["home"].sh("meshctl members"), SECONDS)
+    assert "SETUP: luz is waiting for its first message" in story["home"].sh("meshctl check", check=False)
+    story.mail.deliver(f"postmaster@{DOMAIN}")
+    output = story.follow([check])
+    assert "OK: mail is arriving" in output and "meshctl setup outbound" in output
+    assert OLD_MX in story.zones[DOMAIN]
 
-    output = story["home"].type_until(
-        status[1], "not been tested from the Internet", "Send a message from an outside account"
-    )
-    story.mail.deliver(re.search(r"outside account to (\S+)", output)[1])
-    story.wait_until_green("home", "mail is arriving")
+
+def test_blocked_port_at_the_vps_changes_nothing(story):
+    home, vps = story["home"], story["vps"]
+    before = home.sh("meshctl config get; ls /etc/meshd/mesh")
+    vps.run("nft", "-f", "-", input=VPS_PROVIDER)
+    with home.terminal("meshctl", "setup", "outbound") as terminal:
+        terminal.read_until("for alerts:")
+        terminal.type("postmaster@outside.example\n")
+        assert terminal.wait() == 1
+        output = terminal.read_until("vps cannot reach port 25")
+    assert "relayhost" not in output and home.sh("meshctl config get; ls /etc/meshd/mesh") == before
+    assert home.sh("meshctl status").startswith("OK: ")
+    vps.sh("nft delete table ip provider")
 
 
 def test_sends_outbound_message(story):
-    home = story["home"]
-    lines = re.findall(
-        r"^  (\S.*)$", story.run(step("### 4. Send")).rpartition("run:\n")[2].partition("Finally,")[0], re.M
-    )
-    assert "ip4:198.51.100.7" in story.zones[DOMAIN] and lines
+    home, zone = story["home"], story.zones[DOMAIN]
+    output = story.follow(step("### 4. Send"))
+    lines = re.findall(r"^  (\S.*)$", output.rpartition("run:\n")[2].partition("Finally,")[0], re.M)
+    assert story.zones[DOMAIN] == zone and "ip4:198.51.100.7" in zone and lines
+    story.wait_for_message("alert_to")
     for line in lines:
         home.sh(line)
     home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: from marta\n\n")
     assert "Received-SPF: pass" in story.wait_for_message("from marta")
+    story.assert_no_alarm()
 
 
-def test_both_are_healthy_within_command_limit(story):
+def test_both_are_healthy_within_the_limits(story):
+    commands, questions, words = story.effort()
+    print(f"{commands} commands, {questions} questions, {words} words")
+    assert commands <= 8 and questions <= 7 and words <= 700
+    assert story.executed == step(STORY)
+    assert step("## Quick start", "README.md") == [each for each in story.executed if "meshctl" in each[1]]
     story.wait_until_green("home", "mail is arriving")
     story.wait_until_green("vps", "relaying for friends")
-    assert story.executed == step(STORY) and len(story.executed) <= COMMANDS_MAX
 
 
 def test_the_doctor_only_notes_the_exits_stock_resolver(story):
@@ -201,8 +195,9 @@ def test_sends_bounce(story):
 def test_sends_alert_while_mail_server_is_down(story):
     home = story["home"]
     home.sh("systemctl stop postfix postfix@-")
-    home.type(f"meshctl config set alert_to {EXTERNAL_SENDER}")
-    assert "Received-SPF: pass" in story.wait_for_message("alert_to")
+    address = EXTERNAL_SENDER.capitalize()  # a new address gets a test alert
+    home.type(f"meshctl config set alert_to {address}")
+    assert "Received-SPF: pass" in story.wait_for_message(address)
     home.type("meshctl config unset alert_to")
     home.start_server()
 
@@ -292,9 +287,9 @@ def test_new_friend_is_healthy_with_only_local_relay(story, build):
     story.set_zone(rosa.domain, f"@ MX 10 mail\nmail A {rosa.public}")
     rosa.log_in()
     rosa.install(build)
-    rosa.answers["If a friend sent you"] = home.key_line
+    rosa.answers["Paste the other"] = home.key_line
     rosa.type("meshctl init")
-    home.answers["Paste"] = rosa.key_line
+    home.answers["Paste your"] = rosa.key_line
     home.type("meshctl friend add")
     rosa.type(f"meshctl domain add {rosa.domain}")
     rosa.type("meshctl setup relay", "Done.")
