@@ -22,7 +22,7 @@ struct request {
 	unsigned count;
 };
 
-/* Returns true if an MX record is held back only until the first tests finish. */
+/* Returns true if a change is held back only until the first tests finish. */
 static bool awaits_tests(const json_t *view)
 {
 	return find_by_field(json_object_get(view, "dns_records"), "note", "testing") != NULL;

@@ -113,6 +113,8 @@ static struct verdict judge_surplus(const struct builder *builder)
 	bool is_sure =
 	        static_mx_has_advice(builder->ctx, builder->inputs, builder->relays, builder->relay_count);
 
+	if (static_mx_awaits_probe(builder->inputs, builder->relays, builder->relay_count))
+		return (struct verdict){DNS_STATE_UNTESTED, "testing"};
 	/* A relay that is not connected may have a new address or key. */
 	for (unsigned i = 0; i < builder->relay_count; i++)
 		is_sure &= builder->relays[i].is_connected || !is_wanted(builder, &builder->relays[i]);
