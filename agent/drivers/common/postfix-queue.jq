@@ -67,8 +67,8 @@ def deferral:
 	else {deferral: "connection", reason: .}
 	end;
 
-# Tests whether a delay reason is a receiver's policy: a status of X.7.X (RFC 3463), or a greeting of 550 or 554
-# without a status. 454 is excluded, because Postfix replies "454 4.7.1" for a domain that it no longer hosts.
+# Tests whether a delay reason is a receiver's policy: a status of X.7.X (RFC 3463), or a greeting of 550 or
+# 554 without a status. Excludes "454 4.7.1", Postfix's reply for a domain that it no longer hosts.
 def is_policy_reason:
 	test("^outbound: host [^ ]+ (said|refused to talk to me): (?!454)[45][0-9][0-9][ -][45][.]7[.]")
 	or test("^outbound: host [^ ]+ refused to talk to me: 55[04][ -](?![45][.])");
@@ -158,7 +158,8 @@ def policy_stats:
 	map(select(.is_held | not) | {arrival_time, reason: .reasons[]} | select(.reason | is_policy_reason))
 	| min_by(.arrival_time) as $oldest
 	| if $oldest == null then {}
-	else {policy_count: length, policy_oldest_s: $oldest.arrival_time, reason: ($oldest.reason | clean_reason)}
+	else {policy_count: length, policy_oldest_s: $oldest.arrival_time}
+		+ {reason: ($oldest.reason | clean_reason)}
 	end;
 
 # Sanitizes an address to one word of at most 255 characters, truncating on the left to keep the domain.
@@ -204,8 +205,8 @@ def listed_messages:
 	+ if $is_outbound then {is_outbound: true} else {} end
 	| select($listed_address == "" or any(.sender, .recipient; is_listed_address));
 
-# Prints "ID QUEUE INBOUND OUTBOUND". The last two are true or false, but OUTBOUND is "unsure" if only the queue
-# file can tell: a message is unmarked until it is deferred, and a bounce has no sender domain.
+# Prints "ID QUEUE INBOUND OUTBOUND". The last two are true or false, but OUTBOUND is "unsure" if only the
+# queue file can tell: a message is unmarked until it is deferred, and a bounce has no sender domain.
 def directions:
 	(.sender // "") as $sender
 	| ($sender == "MAILER-DAEMON") as $is_bounce
