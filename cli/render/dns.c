@@ -6,7 +6,6 @@
 
 #include "cli/i18n.h"
 #include "cli/render/failure_text.h"
-#include "cli/render/finding_text.h"
 #include "proto/util/assert.h"
 
 enum { TXT_STRING_MAX = 255, COLUMN_GAP = 2, TYPE_COLUMN = 6 };

@@ -250,38 +250,6 @@ static json_t *placeholder_values(
 	return values;
 }
 
-char *fill_template(const char *template, const json_t *values)
-{
-	const char *rest = template != NULL ? _(template) : "";
-	char *text = NULL;
-	size_t length = 0;
-	bool has_skipped_line = false;
-	FILE *out = open_memstream(&text, &length);
-
-	MEMORY(out != NULL);
-	while (*rest != '\0') {
-		const char *end = *rest == '{' ? strchr(rest, '}') : NULL;
-		char name[32];
-
-		if (end == NULL) {
-			fputc(*rest++, out);
-			continue;
-		}
-		snprintf(name, sizeof name, "%.*s", (int)(end - rest - 1), rest + 1);
-		fputs(field_text(values, name), out);
-		rest = end + 1;
-		if (json_is_false(json_object_get(values, name))) {
-			has_skipped_line = true;
-			rest += strcspn(rest, "\n");
-			rest += *rest == '\n';
-		}
-	}
-	fclose(out);
-	if (length > 0 && text[length - 1] == '\n' && has_skipped_line) /* the last line was skipped */
-		text[length - 1] = '\0';
-	return text;
-}
-
 /* Fills in the template's text, plus its caveat if the finding has a "detail". The caller frees it. */
 static char *fill_text(const struct message_template *template, const json_t *finding, const json_t *values)
 {

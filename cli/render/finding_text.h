@@ -22,12 +22,6 @@ struct finding_text {
 struct finding_text finding_text_new(const json_t *view, const json_t *finding);
 void finding_text_free(struct finding_text *text);
 
-/*
- * Translates `template` (NULL means "") and replaces each {name} with that field of `values`. The caller
- * frees the result.
- */
-char *fill_template(const char *template, const json_t *values);
-
 /* Returns the first fact in `view` that explains `finding` (see findings.def), or NULL. */
 const json_t *finding_cause(const json_t *view, const json_t *finding);
 

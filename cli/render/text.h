@@ -98,3 +98,9 @@ struct code_text {
 
 /* Returns the translated text for `code`, or command_word(code) if it is not in the table. */
 const char *code_text_get(const struct code_text *table, const char *code);
+
+/*
+ * Translates `template` (NULL means "") and replaces each {name} with that field of `values`. The caller
+ * frees the result.
+ */
+char *fill_template(const char *template, const json_t *values);
