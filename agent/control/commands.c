@@ -74,6 +74,7 @@ static json_t *run_dns(struct agent *agent, const struct call *call)
 {
 	struct dns_options options = {.wants_dane = strcmp(call->arguments[0], "dane") == 0};
 	struct node_view node = core_view_node(fresh_instance(agent, call).core);
+	bool is_pending = node.check_round->is_pending[TEST_DNS] || core_view_dnssec_is_pending(agent->core);
 
 	for (unsigned i = 1; i <= EXITS_MAX && call->arguments[i] != NULL; i++) {
 		const struct friend *friend = settings_friend_named(node.settings, call->arguments[i]);
@@ -83,8 +84,7 @@ static json_t *run_dns(struct agent *agent, const struct call *call)
 		options.exits[options.exit_count++] = friend->key;
 	}
 	return success(
-	        json_add_dns_records(json_pack("{s:b}", "is_pending", node.check_round->is_pending[TEST_DNS]),
-	                agent->core, &options));
+	        json_add_dns_records(json_pack("{s:b}", "is_pending", is_pending), agent->core, &options));
 }
 
 static json_t *run_dnssec(struct agent *agent, const struct call *call)
