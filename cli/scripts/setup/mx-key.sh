@@ -92,6 +92,7 @@ require_published() {
 require_static_records() {
 	find_affected
 	[ -n "$affected$unchecked" ] || return 0
+	[ -z "$affected" ] || rm -f "$published"
 	print_new_records
 	[ -z "$unchecked" ] || info "Could not check the TLSA records for: %s" "${unchecked# }"
 	die "Nothing was changed, because senders that check DANE could reject the new key.

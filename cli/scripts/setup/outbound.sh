@@ -131,8 +131,8 @@ require_spf() {
 
 warn_of_dynamic_addresses() {
 	[ -z "$pools" ] && printf %s "$members" | jq -e --arg exits "$exits" \
-		'any(.offers_exit and .has_dynamic_address and IN(.name; $exits | split(" ")[]))' >/dev/null ||
-		return 0
+		'any(.offers_exit and .has_dynamic_address and IN(.name; $exits | split(" ")[]))' \
+		>/dev/null || return 0
 	announce "One of your exits has a dynamic address. Whenever it changes, your mail will fail
 		SPF until you update the record. A pool would keep the record up to date for you."
 }
@@ -303,7 +303,8 @@ advise_null_sender() {
 		name) ;;
 		unpublished) info "Bounces and auto-replies need DKIM until %s has its DNS records. See:
 			  meshctl dns" "$exit" ;;
-		literal) info "Bounces and auto-replies need DKIM until %s greets with its name in your domain.
+		literal) info "Bounces and auto-replies need DKIM until %s greets with its name in \
+			your domain.
 			If it doesn't within an hour, set helo_name there." "$exit" ;;
 		*) info "Bounces and auto-replies through %s need DKIM." "$exit" ;;
 		esac
