@@ -424,17 +424,19 @@ def test_warns_about_silent_name_server_until_fixed(c):
 
 def corrected_delegation(advice):
     """Returns the parent's records that result from following `setup publisher` line by line."""
-    corrected = set()
+    corrected = set(re.findall(r"^  (\S+ A \S+)$", advice, re.M))
     for record, address, verdict in re.findall(r"^  (\S+ NS \S+) +(\S+) +(.*)$", advice, re.M):
         replacement = re.search("Use: (.*)", verdict)
         if (
             "Delete the" in verdict or "Contact its operator" in verdict
         ):  # the operator confirms that the server lacks the zone
             continue
-        if replacement and " " not in replacement[1]:  # a host name
+        if replacement:
             corrected.add(f"{POOL}. NS {replacement[1]}")
+        elif "outdated" in verdict:
+            corrected.add(record)
         else:
-            corrected |= {record, replacement[1] if replacement else f"{record.split()[2]} A {address}"}
+            corrected |= {record, f"{record.split()[2]} A {address}"}
     return "\n".join(sorted(corrected))
 
 
@@ -444,7 +446,7 @@ def test_setup_reports_each_delegation_mistake(c):
     mistakes = "".join(f"{POOL}. NS {server}\n" for server in servers) + f"{host} A 203.0.113.99\n"
     c.set_zone(POOL_PARENT, mistakes + c.delegation["rosa"])
     advice = setup_publisher(c["ana"])
-    assert advice.count("wrong:") == 3 and f"Use: {host} A 203.0.113.11" in advice
+    assert advice.count("wrong:") == 3 and f"these records:\n  {host} A 203.0.113.11" in advice
     assert "203.0.113.12   OK" in advice
 
     c.set_zone(POOL_PARENT, corrected_delegation(advice))

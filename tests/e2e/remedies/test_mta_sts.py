@@ -15,7 +15,6 @@ from tests.e2e.scenario import LUZ
 from tests.support import acme, dnssec
 from tests.support.community import Community
 from tests.support.mta_sts import POLICY, enforce_policies_on_sender, policy_in, start_policy_server
-from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL
 

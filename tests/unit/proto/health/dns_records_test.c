@@ -13,10 +13,23 @@ enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300 };
 static struct dns_options options;
 static struct mx_record own_mx;
 
-static void add_negative_ttl(enum node_index node, struct job_result *result)
+static struct {
+	struct exit_names_result names;
+	enum exit_host host;
+} vps;
+
+static void complete_result(enum node_index node, struct job_result *result)
 {
 	(void)node;
 	result->domain_audit.negative_ttl_s = NEGATIVE_TTL_S;
+	result->domain_audit.is_own_implicit_mx = cluster.world.mx[0].host[0] == '\0';
+	result->exit_names = vps.names;
+	result->spf = (struct spf_result){
+	        .senders = {{.address = cluster.nodes[EVA].settings.public4, .is_offered = true}},
+	        .count = 1,
+	        .has_record = result->type == JOB_SPF_LOOKUP,
+	        .unchanged = "v=spf1 -all",
+	        .host = vps.host};
 }
 
 /* Gives the static MX the addresses and the pins of the nodes whose bits are set. */
@@ -48,7 +61,8 @@ static int setup(void **state)
 	cluster.world.mx[1] = (struct mx_record){0};
 	cluster.world.mx_host =
 	        (struct audited_host){.name = "old.test", .preference = 10, .status = MX_HOST_OURS};
-	cluster.tamper = add_negative_ttl;
+	cluster.tamper = complete_result;
+	memset(&vps, 0, sizeof vps);
 	options = (struct dns_options){.wants_dane = false};
 	own_mx.preference = 5;
 	snprintf(own_mx.host, sizeof own_mx.host, "%s.luz.test",
@@ -179,6 +193,53 @@ static void new_address_waits_one_ttl_for_its_pin(void **state)
 	assert_records("missing A, keep MX10");
 }
 
+static void new_mx_ranks_behind_a_reachable_server(void **state)
+{
+	(void)state;
+	cluster.world.mx[0].preference = 50;
+	assert_records("missing A, missing A, missing MX60, keep MX50");
+	cluster.world.mx[0] = (struct mx_record){0};
+	assert_records("missing A, missing A, missing MX10, missing MX50");
+}
+
+static void offer_exit(void)
+{
+	publish(BOTH, 0);
+	cluster.nodes[LUZ].settings.first_domain = cluster.nodes[LUZ].settings.domains[0];
+	cluster_configure(LUZ);
+	cluster.nodes[EVA].settings.outbound_limit = 5;
+	cluster_configure(EVA);
+	cluster_run(120);
+}
+
+static void shared_exit_enters_spf_only_on_request(void **state)
+{
+	(void)state;
+	offer_exit();
+	assert_records("keep MX10");
+	options = (struct dns_options){.exits = {cluster.nodes[EVA].person.key}, .exit_count = 1};
+	assert_records("change TXT, keep MX10");
+	options.exits[0] = cluster.nodes[ANA].person.key;
+	assert_records("untested TXT, keep MX10");
+}
+
+static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].settings.friend_count = 0;
+	cluster_add_friend(EVA, LUZ);
+	offer_exit();
+	assert_records("missing A, missing TXT, change PTR, change TXT, keep MX10");
+	assert_warnings(LUZ, "");
+	vps.host = EXIT_HOST_TAKEN;
+	assert_records("change TXT, keep MX10");
+	vps.host = EXIT_HOST_FREE;
+	vps.names = (struct exit_names_result){EXIT_NAMES_OK, "mta-sts.luz.test", "mta-sts.luz.test"};
+	assert_records("change TXT, keep MX10");
+	vps.host = EXIT_HOST_RIGHT;
+	assert_records("missing TXT, change TXT, keep MX10");
+}
+
 #define RECORDS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
 UNIT_MAIN(RECORDS_TEST(first_visit_only_adds_unless_the_old_mx_rejects_mail),
@@ -186,4 +247,7 @@ UNIT_MAIN(RECORDS_TEST(first_visit_only_adds_unless_the_old_mx_rejects_mail),
         RECORDS_TEST(pins_are_required_only_with_dane),
         RECORDS_TEST(one_missing_pin_warns_and_no_match_fails),
         RECORDS_TEST(other_and_unvalidated_records_are_untested),
+        RECORDS_TEST(new_mx_ranks_behind_a_reachable_server),
+        RECORDS_TEST(shared_exit_enters_spf_only_on_request),
+        RECORDS_TEST(dedicated_exit_gets_a_free_name_but_cannot_pick_it),
         RECORDS_TEST(new_address_waits_one_ttl_for_its_pin))
