@@ -934,18 +934,32 @@ const struct message_template diagnosis_templates[] = {
                              "  {remote}meshctl doctor\n"
                              "If it arrives through another MX host, allow outgoing connections to port 25 "
                              "on this machine."),
-                .self_remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
-                                  "Then check again:\n"
-                                  "  meshctl check\n"
-                                  "If it doesn't arrive, open port 25 in your firewall and router."),
+                .self_remedy =
+                        N_("{if no_detail}Send a message from an outside account to postmaster@{domain}.\n"
+                           "{if no_detail}Then check again:\n"
+                           "{if no_detail}  meshctl check\n"
+                           "{if no_detail}If it doesn't arrive, open port 25 in your firewall and router.\n"
+                           "{if detail}On each of those publishers, run:\n"
+                           "{if detail}  {remote}meshctl status\n"
+                           "{if detail}If their outgoing port 25 is open, something is blocking incoming "
+                           "connections to {public_address}, port 25."),
+        },
+        {
+                .code = "relay_unreached",
+                .detail = "no_witness",
+                .text = N_(
+                        "The publishers that test your relay cannot reach it, but they reach no other relay "
+                        "either. Their outgoing port 25 may be blocked, so your relay may still be working."),
         },
         {
                 .code = "relay_unreachable",
                 .headline = N_("{member} is not reachable from the Internet"),
                 .text = N_("Senders cannot reach the relay {member} on port 25."),
                 .quote = N_("The test failed with:"),
-                .remedy = N_("On {member}, run:\n"
-                             "  {remote}meshctl doctor"),
+                .remedy = N_(
+                        "On {member}, run:\n"
+                        "  {remote}meshctl doctor\n"
+                        "If that finds nothing, check that its router and provider allow incoming port 25."),
                 .self_remedy = N_("To find the cause, run:\n"
                                   "  meshctl doctor"),
         },

@@ -36,7 +36,7 @@
  *   smarthost      outbound mail is set up
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address
- *   count          the finding has this field; likewise detail, domain and pool
+ *   count          the finding has this field; likewise domain and pool
  *   exit           {member} is one of our exits
  *   no_detail      the finding has no detail
  *   auto_address   `public_address auto` would work: the VPN is managed and this server is not a publisher

@@ -183,7 +183,7 @@ static bool is_pending(const struct path_check *check)
 {
 	const struct finding *diagnosis = &check->diagnosis;
 
-	if (diagnosis->detail != NULL && strcmp(diagnosis->detail, "inside_view") == 0)
+	if (finding_has_detail(diagnosis, "inside_view"))
 		return false;
 	return diagnosis->code != FINDING_NONE && finding_type(diagnosis->code)->severity == SEVERITY_INFO;
 }
@@ -218,7 +218,9 @@ static bool lacks_evidence(
 {
 	enum finding_code code = finding_code_named(name_of(alert).text);
 
-	if (code == FINDING_PORT25_UNREACHABLE)
+	if (code == FINDING_PORT25_UNREACHABLE ||
+	        (code == FINDING_RELAY_UNREACHED && ctx->settings->domain_count == 0 &&
+	                is_about_member(alert, ctx->key)))
 		return ctx->settings->relay && !health_is_reached(ctx, inputs, inputs->members->self);
 	if (code == FINDING_MESSAGES_ON_HOLD || code == FINDING_QUOTA_USED_UP ||
 	        code == FINDING_HOME_UNREACHABLE || code == FINDING_MTA_DEFERS)
@@ -271,11 +273,13 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 		if (checks->list[i].state == EVIDENCE_BROKEN)
 			note_failing(alerts, ctx, checks->list[i].domain);
 		else if (should_alert(&checks->list[i].diagnosis))
-			note_finding(alerts, ctx, &checks->list[i].diagnosis);
+			note_finding(alerts, ctx,
+			        warnings_root_cause(warnings, ctx, inputs, &checks->list[i].diagnosis));
 	}
 	for (unsigned i = 0; i < warnings->count; i++) {
 		if (should_alert(&warnings->list[i]))
-			note_finding(alerts, ctx, &warnings->list[i]);
+			note_finding(
+			        alerts, ctx, warnings_root_cause(warnings, ctx, inputs, &warnings->list[i]));
 	}
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];

@@ -80,7 +80,7 @@ static bool have_same_detail(const struct finding *a, const struct finding *b)
 	                                              : strcmp(a->detail, b->detail) == 0;
 }
 
-static bool has_detail(const struct finding *finding, const char *detail)
+bool finding_has_detail(const struct finding *finding, const char *detail)
 {
 	return finding->detail != NULL && strcmp(finding->detail, detail) == 0;
 }
@@ -108,12 +108,13 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	if (warning->code == FINDING_EXIT_FAILS &&
 	        (cause == FINDING_RELAY_FAILS || cause == FINDING_RELAY_WITHDRAWN ||
 	                cause == FINDING_RELAY_UNREACHABLE))
-		return !has_detail(warning, "probe");
+		return !finding_has_detail(warning, "probe");
 	if (cause != FINDING_RELAY_NOT_CONNECTED)
 		return false;
 	if (warning->code == FINDING_NS_FAULTY)
-		return !has_detail(warning, "down") && !has_detail(warning, "publisher_silent");
-	return has_detail(warning, "refused");
+		return !finding_has_detail(warning, "down") &&
+		       !finding_has_detail(warning, "publisher_silent");
+	return finding_has_detail(warning, "refused");
 }
 
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)

@@ -114,6 +114,9 @@ struct finding plain_finding(enum finding_code code);
 /* Returns `finding` with `detail`, which must have static storage. */
 struct finding finding_with_detail(struct finding finding, const char *detail);
 
+/* Returns true if `finding` has this detail. */
+bool finding_has_detail(const struct finding *finding, const char *detail);
+
 /* Returns FINDING_PENDING for the test named by `detail`. `reason` is copied and may be NULL. */
 struct finding finding_pending(const char *detail, const struct reason *reason);
 

@@ -78,6 +78,11 @@ bool health_has_online_publisher(const struct context *ctx, const struct health_
 	return false;
 }
 
+bool health_is_publisher(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
+{
+	return sorted_set_contains(delegation_publishers(inputs->delegation), KEY_SIZE, key, KEY_SIZE);
+}
+
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
@@ -87,8 +92,12 @@ bool health_is_reached(
 		return false;
 	if (relay_is_reported_reachable(ctx, inputs->members, inputs->delegation, relay))
 		return true;
-	return member_is_self(relay) && ctx->settings->publish && inputs->delegation->publisher_count <= 1 &&
-	       inputs->host->new_public_address.length == 0;
+	if (member_is_self(relay) && inputs->host->new_public_address.length > 0)
+		return false;
+	if (inputs->delegation->publisher_count <= 1)
+		return member_is_self(relay) && ctx->settings->publish;
+	return health_is_publisher(inputs, relay->key) &&
+	       relay_witnessed_reach(ctx, inputs->members, inputs->delegation, relay) == REACH_REACHED;
 }
 
 bool health_has_address(const struct member *member, const struct address *address)

@@ -94,13 +94,17 @@ bool health_is_unreachable(const struct health_inputs *inputs, const uint8_t fri
 bool health_is_online(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *member);
 
+/* Returns true if this member runs one of the pool's name servers. */
+bool health_is_publisher(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE]);
+
 /* Returns true if a publisher other than this server is online. */
 bool health_has_online_publisher(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
  * Returns true if `relay` is reachable from the Internet. Our own probes take precedence; other members'
  * reports count only if ours are inconclusive. A sole publisher has no one to probe it, so it considers
- * itself reachable as long as it keeps its public address.
+ * itself reachable as long as it keeps its public address. If the other publishers cannot probe, friends may
+ * vouch for a publisher, but not for another relay, which drops out of DNS whatever they report.
  */
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay);

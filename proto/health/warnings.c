@@ -178,6 +178,20 @@ static bool check_dynamic_address(struct warning_scan *scan)
 	return true;
 }
 
+/* Reports that no publisher reaches our relay, which has been up since `since_ms`. */
+static void add_unreached(struct warning_scan *scan, int64_t since_ms)
+{
+	const struct members *members = scan->inputs->members;
+
+	if (!scan_is_older_than(scan, since_ms, PROBE_VALID_MS))
+		warning_put(scan, finding_pending("port25", NULL))->found_in = STAGE_NONE;
+	else if (relay_witnessed_reach(scan->ctx, members, scan->inputs->delegation, members->self) ==
+	         REACH_SILENT)
+		add_plain(scan, FINDING_PORT25_UNREACHABLE);
+	else
+		warning_add(scan, FINDING_RELAY_UNREACHED, scan->ctx->key, NULL)->detail = "no_witness";
+}
+
 static void check_public_address(struct warning_scan *scan)
 {
 	const struct health_inputs *inputs = scan->inputs;
@@ -193,13 +207,7 @@ static void check_public_address(struct warning_scan *scan)
 		warning_add(scan, FINDING_PUBLIC_ADDRESS_CHANGED, NULL, NULL)->address =
 		        inputs->host->new_public_address;
 	} else if (expects_probe && !is_reachable && health_has_online_publisher(scan->ctx, inputs)) {
-		bool is_overdue =
-		        scan_is_older_than(scan, max_ms(offered_ms, inputs->mta->since_ms), PROBE_VALID_MS);
-
-		if (is_overdue)
-			add_plain(scan, FINDING_PORT25_UNREACHABLE);
-		else
-			warning_put(scan, finding_pending("port25", NULL))->found_in = STAGE_NONE;
+		add_unreached(scan, max_ms(offered_ms, inputs->mta->since_ms));
 	}
 }
 
@@ -619,6 +627,44 @@ int64_t warnings_deadline(const struct warnings *warnings)
 	return warnings->timer.deadline_ms;
 }
 
+/* Returns true if `warning` means that a publisher, possibly this one, cannot probe relays. */
+static bool is_about_lost_prober(
+        const struct finding *warning, const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct member *member = members_find(inputs->members, warning->member);
+
+	if (warning->code == FINDING_PUBLISHER_REACHES_NOBODY || warning->code == FINDING_EXIT_PORT_BLOCKED)
+		return ctx->settings->publish;
+	if (member == NULL || !health_is_publisher(inputs, member->key))
+		return false;
+	if (warning->code == FINDING_EXIT_FAILS)
+		return finding_has_detail(warning, "port_blocked");
+	return warning->code == FINDING_RELAY_NOT_CONNECTED ||
+	       (warning->code == FINDING_NS_FAULTY && !health_is_online(ctx, inputs, member));
+}
+
+const struct finding *warnings_root_cause(const struct warnings *warnings, const struct context *ctx,
+        const struct health_inputs *inputs, const struct finding *finding)
+{
+	const struct member *relay = members_find(inputs->members, finding->member);
+
+	if (finding->code != FINDING_RELAY_UNREACHED || relay == NULL)
+		return finding;
+	bool is_witnessed =
+	        reachability_shows_unreachable(inputs->reachability, relay) ||
+	        relay_witnessed_reach(ctx, inputs->members, inputs->delegation, relay) == REACH_SILENT;
+
+	for (unsigned i = 0; i < warnings->count; i++) {
+		const struct finding *warning = &warnings->list[i];
+
+		if (warning->code == FINDING_PORT25_UNREACHABLE && member_is_self(relay))
+			return warning;
+		if (!is_witnessed && is_about_lost_prober(warning, ctx, inputs))
+			return warning;
+	}
+	return finding;
+}
+
 /* --- The summary --- */
 
 /*
@@ -723,7 +769,8 @@ struct health_summary health_summarize(const struct warnings *warnings, const st
 	if (summary.cause != NULL)
 		summary.state = HEALTH_FAILING;
 	else if (untested != NULL)
-		summary = (struct health_summary){HEALTH_UNTESTED, untested, SETUP_NONE};
+		summary = (struct health_summary){
+		        HEALTH_UNTESTED, warnings_root_cause(warnings, ctx, inputs, untested), SETUP_NONE};
 	else if (checks->count > 0)
 		summary = summarize_domains(checks);
 	else if (ctx->settings->drain && !ctx->settings->relay)

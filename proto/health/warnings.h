@@ -55,6 +55,13 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 /* Returns the monotonic time (ms) by which warnings_run() must be called again. */
 int64_t warnings_deadline(const struct warnings *warnings);
 
+/*
+ * Returns the warning that explains why a relay is unreached, such as the loss of the publisher that probed
+ * it. Returns `finding` if there is none, or if it is not FINDING_RELAY_UNREACHED.
+ */
+const struct finding *warnings_root_cause(const struct warnings *warnings, const struct context *ctx,
+        const struct health_inputs *inputs, const struct finding *finding);
+
 /* Returns the overall state of this server. */
 struct health_summary health_summarize(const struct warnings *warnings, const struct context *ctx,
         const struct health_inputs *inputs, const struct path_checks *checks);

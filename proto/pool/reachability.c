@@ -199,19 +199,16 @@ static int compare_entries(const void *a, const void *b)
 
 /*
  * Lists the reached relays for our beacon. If they do not all fit, IPv4 comes before IPv6, then larger trust
- * shares first (trust_graph.h). Non-publishers list only relays without a pool, which have no other way to
- * learn that they are reachable.
+ * shares first (trust_graph.h).
  */
-static void list_reached(
-        struct reachability *reachability, const struct context *ctx, const struct members *members)
+static void list_reached(struct reachability *reachability, const struct members *members)
 {
 	reachability->reached_count = 0;
 	for (enum family family = 0; family < FAMILIES; family++) {
 		for (unsigned i = 0; i < members->ranked_count; i++) {
 			const struct member *relay = members->ranked[i];
 
-			if ((is_publisher(ctx) || relay->card.pools.length == 0) &&
-			        reachability_get(reachability, relay, family)->reach == REACH_REACHED &&
+			if (reachability_get(reachability, relay, family)->reach == REACH_REACHED &&
 			        reachability->reached_count < REACHED_ENTRIES_MAX)
 				memcpy(reachability->reached[reachability->reached_count++],
 				        relay->reached_entries[family], REACHED_ENTRY_SIZE);
@@ -240,7 +237,7 @@ void reachability_run(struct reachability *reachability, struct context *ctx, co
 	reachability->has_new_result = false;
 	update_targets(reachability, ctx, members);
 	reachability->has_probed_all = has_probed_all(reachability);
-	list_reached(reachability, ctx, members);
+	list_reached(reachability, members);
 }
 
 void reachability_refresh(struct reachability *reachability, const struct context *ctx)
@@ -394,4 +391,41 @@ bool relay_is_reported_reachable(const struct context *ctx, const struct members
 			return true;
 	}
 	return false;
+}
+
+/* Returns true if `prober` reaches some relay, which shows that its own probes work, but not this one. */
+static bool reports_unreachable(const struct context *ctx, const struct members *members,
+        const struct member *prober, const struct member *relay)
+{
+	if (prober == relay || reports_reachable(ctx, prober, relay))
+		return false;
+	for (unsigned i = 0; i < members->ranked_count; i++) {
+		if (reports_reachable(ctx, prober, members->ranked[i]))
+			return true;
+	}
+	return false;
+}
+
+enum reach relay_witnessed_reach(const struct context *ctx, const struct members *members,
+        const struct delegation *delegation, const struct member *relay)
+{
+	enum reach reach = REACH_UNPROBED;
+
+	for (unsigned i = 0; i < delegation->publisher_count; i++) {
+		if (reports_unreachable(
+		            ctx, members, members_find(members, delegation->publishers[i]), relay))
+			return REACH_SILENT;
+	}
+	for (unsigned i = 0; i < ctx->settings->friend_count; i++) {
+		const struct friend *friend = &ctx->settings->friends[i];
+		const struct member *prober = members_find(members, friend->key);
+
+		if (prober == NULL || !(friend->is_allowed || member_is_self(relay)))
+			continue;
+		if (reports_reachable(ctx, prober, relay))
+			return REACH_REACHED;
+		if (member_selects(prober, relay) && reports_unreachable(ctx, members, prober, relay))
+			reach = REACH_SILENT;
+	}
+	return reach;
 }

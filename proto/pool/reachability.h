@@ -2,7 +2,7 @@
  *
  * Probes relays at their public addresses, as an external sender would, and stores the results (SPEC 11). A
  * publisher probes all relays every 100 s to decide which to publish (relay_filter.h). Other members probe
- * only their own relays, every 5 minutes, for status output. Retries start at 15 s. A publisher's beacon
+ * only their own relays, every 5 minutes, for status output. Retries start at 15 s. Each member's beacon
  * lists the relays it reached, for display only.
  *
  * A probe can take a minute, and a malicious member can invent many slow relays. Each friend's relay
@@ -55,7 +55,7 @@ struct reachability {
 
 	uint64_t generation; /* changes when any result's `address` or `reach` does */
 
-	/* Reached relays for our beacon, sorted. Non-publishers list only relays that have no pool. */
+	/* Reached relays for our beacon, sorted. */
 	uint8_t reached[REACHED_ENTRIES_MAX][REACHED_ENTRY_SIZE];
 	unsigned reached_count;
 	bool has_probed_all; /* no target is waiting for its first result */
@@ -104,4 +104,12 @@ bool reachability_shows_unreachable(const struct reachability *reachability, con
  * (SPEC 11.3).
  */
 bool relay_is_reported_reachable(const struct context *ctx, const struct members *members,
+        const struct delegation *delegation, const struct member *relay);
+
+/*
+ * Returns what beacons show about a relay that no publisher reports as reachable. They list only successes,
+ * so a prober witnesses a failure (REACH_SILENT) only if it reaches another relay. Friends count only if no
+ * publisher is such a witness. Returns REACH_UNPROBED without evidence. For display only (SPEC 11.3).
+ */
+enum reach relay_witnessed_reach(const struct context *ctx, const struct members *members,
         const struct delegation *delegation, const struct member *relay);

@@ -49,6 +49,7 @@ _ADDRESSEES = {
     "on another relay": ["rosa"],
     "on each of your relays": ["ana", "rosa"],
     "on each publisher": ["ana"],
+    "on each of those publishers": ["ana"],
     "on a publisher": ["ana"],
     "on the other machine": ["twin"],
 }

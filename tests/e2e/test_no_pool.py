@@ -258,6 +258,8 @@ def test_the_move_to_a_pool_loses_no_mail(community):
     for name in NAMES:
         community.run(name, f"meshctl config set pool {POOL}")
     community.wait_for_status("luz", f"{POOL} is not ready yet")
+    for name in NAMES:
+        check_until_green(community, name)
     community.setup_publisher("ana", "nsd")
     community.delegate("ana")
     sent += community.mail.send(f"marta@{LUZ}", "marta@ana.example")

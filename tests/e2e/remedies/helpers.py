@@ -48,14 +48,14 @@ def enable_firewall(machine, *allowed, table="inet filter"):
     machine.run("nft", "-f", "-", input=f"table {table} {{\n{chain}\n}}\n")
 
 
-def wait_until_rosa_is_unreachable(community):
+def wait_until_rosa_is_unreachable(community, code="port25_unreachable"):
     """Waits until rosa reports that her port 25 is blocked, which requires five minutes as a relay.
 
     Successful probes are also cached for five minutes, so the other members are restarted to clear them.
     """
     for name in ("ana", "luz"):
         community[name].sh(f"systemctl restart meshd@{NET}")
-    community.wait_for_finding("rosa", "port25_unreachable", DETECTION_SECONDS)
+    community.wait_for_finding("rosa", code, DETECTION_SECONDS)
 
 
 def add_domain_to_mta(community, domain):

@@ -67,15 +67,15 @@ def test_firewalld_blocks_the_ingress_port(luz, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("relay_unreachable", "doctor:port25_unreachable")
+@pytest.mark.remedy("relay_unreachable")
 def test_the_provider_blocks_port_25_of_the_only_relay(community, operator):
-    """The filter is on the bridge, invisible to `meshctl doctor`."""
+    """The filter is on the bridge, invisible to `meshctl doctor`. Nobody probes a second relay."""
     sandbox.run(
         "nft",
         "add table bridge provider; add chain bridge provider path { type filter hook forward priority 0; };"
         f"add rule bridge provider path ip daddr {community['rosa'].public} tcp dport 25 drop",
     )
     leave_only_rosa(community)
-    wait_until_rosa_is_unreachable(community)
-    operator.add_manual_step("doctor:port25_unreachable", lambda _: sandbox.run("nft", "flush ruleset"))
+    wait_until_rosa_is_unreachable(community, "relay_unreached/no_witness")
+    operator.add_manual_step("relay_unreachable", lambda _: sandbox.run("nft", "flush ruleset"))
     operator.repair("luz")

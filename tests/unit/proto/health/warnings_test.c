@@ -466,7 +466,7 @@ static void silent_relay_does_not_resolve_held_mail_alert(void **state)
 static void silent_publisher_does_not_resolve_closed_port_alert(void **state)
 {
 	(void)state;
-	cluster.nodes[EVA].wrong_host_seen_by = 1U << ANA;
+	cluster.nodes[EVA].wrong_host_seen_by = 1U << ANA | 1U << LUZ;
 	cluster_raise_alert(EVA, FINDING_PORT25_UNREACHABLE);
 	cluster.nodes[ANA].is_offline = true;
 	assert_false(cluster_resolves(EVA, FINDING_PORT25_UNREACHABLE));
@@ -569,6 +569,49 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 	}
 }
 
+static void relay_that_only_a_friend_reaches_still_alerts(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].wrong_host_seen_by = 1U << ANA;
+	cluster_raise_alert(EVA, FINDING_RELAY_UNREACHED);
+	assert_warnings(EVA, "relay_unreached/no_witness eva");
+	cluster.nodes[ANA].is_offline = true;
+	assert_false(cluster_resolves(EVA, FINDING_RELAY_UNREACHED));
+}
+
+static void delegate_to_eva(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_DELEGATION)
+		result->delegation.pools->servers[1].address = cluster.nodes[EVA].settings.public4;
+}
+
+static void a_publisher_that_cannot_probe_does_not_alarm_the_other(void **state)
+{
+	(void)state;
+	cluster.tamper = delegate_to_eva;
+	cluster.nodes[EVA].settings.publish = cluster.nodes[ANA].is_port25_blocked = true;
+	cluster_configure(EVA);
+	cluster_run(600);
+	assert_warnings(EVA, "");
+	cluster.nodes[LUZ].is_port25_blocked = cluster.nodes[PAZ].is_port25_blocked = true;
+	cluster_run(600);
+	assert_warnings(EVA, "relay_unreached/no_witness eva");
+}
+
+static void losing_the_only_prober_is_one_alert(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].is_port25_blocked = cluster.nodes[ANA].is_offline = true;
+	cluster.world.luz_address_count = 1;
+	cluster.world.luz_addresses[0] = cluster.nodes[EVA].settings.public4;
+	cluster_raise_alert(LUZ, FINDING_RELAY_NOT_CONNECTED);
+	cluster_wait(1200);
+	assert_diagnosis("relay_unreached eva luz.test");
+	assert_int_equal(cluster_view(LUZ).health.cause->code, FINDING_RELAY_NOT_CONNECTED);
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_RAISED], 1);
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
         CLUSTER_TEST(reports_host_status_as_warnings),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
@@ -595,4 +638,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(alerts_on_mail_for_domain_missing_from_backup),
         CLUSTER_TEST(warning_includes_all_relay_report_details),
         CLUSTER_TEST(blames_nat_only_on_managed_vpn_without_public_addresses),
-        cmocka_unit_test(an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail))
+        cmocka_unit_test(an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail),
+        CLUSTER_TEST(relay_that_only_a_friend_reaches_still_alerts),
+        CLUSTER_TEST(a_publisher_that_cannot_probe_does_not_alarm_the_other),
+        CLUSTER_TEST(losing_the_only_prober_is_one_alert))

@@ -326,13 +326,13 @@ static void other_members_probe_only_their_own_relays(void **state)
 	answer(&luz, RELAY_PROBE_CONFIRMED);
 	assert_true(reachability.has_probed_all);
 	assert_false(task_is_busy(&ctx, JOB_RELAY_PROBE));
-	assert_int_equal(reachability.reached_count, 1); /* luz has no pool, so no publisher probes her */
+	assert_int_equal(reachability.reached_count, 1);
 
 	luz.card.pools = text_bytes("mx.libre.test\n");
 	person_send_card(&luz, 2, &members, &ctx);
 	reachability.has_new_result = true;
 	run();
-	assert_int_equal(reachability.reached_count, 0);
+	assert_int_equal(reachability.reached_count, 1); /* her pool may have no publisher yet */
 }
 
 static void report_reachable(const struct person *publisher, const struct person *relay)
