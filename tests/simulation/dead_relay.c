@@ -22,13 +22,29 @@ static void on_check(struct world *world, void *subject, uint64_t relay_index)
 
 	if (world->now_ms >= world->heal_ms)
 		return;
-	if (rule_fails(world, RULE_DEAD_RELAY_REPORTED, home->relay_alerts == 1))
+	if (rule_fails(world, RULE_DEAD_RELAY_REPORTED, home->alert_count == 1))
 		violation(world, RULE_DEAD_RELAY_REPORTED, "%s got %u alerts and recovery notices about %s",
-		        home->name, home->relay_alerts, relay->name);
+		        home->name, home->alert_count, relay->name);
 	if (home->core != NULL && !selects(home, relay))
 		violation(
 		        world, RULE_DEAD_RELAY_REPORTED, "%s no longer selects %s", home->name, relay->name);
 	schedule_in(world, HOUR, on_check, subject, relay_index);
+}
+
+/* Checks any member, whether or not it uses the relay. Domains that break together share one message. */
+static void on_count(struct world *world, void *subject, uint64_t unused)
+{
+	const struct node *node = subject;
+	unsigned domains = 0;
+
+	if (world->now_ms >= world->heal_ms)
+		return;
+	for (unsigned i = 0; i < WORLD_DOMAINS_MAX; i++)
+		domains += node->is_alerted[i];
+	if (rule_fails(world, RULE_DEAD_RELAY_REPORTED, node->alert_count <= (domains > 0 ? domains : 1)))
+		violation(world, RULE_DEAD_RELAY_REPORTED, "%s got %u alerts and recovery notices",
+		        node->name, node->alert_count);
+	schedule_in(world, HOUR, on_count, subject, unused);
 }
 
 static void on_restart(struct world *world, void *subject, uint64_t unused)
@@ -56,6 +72,8 @@ static void on_death(struct world *world, void *subject, uint64_t unused)
 		if (home == relay || home->core == NULL)
 			continue;
 		schedule_in(world, RESTART_INTERVAL_MS, on_restart, home, unused);
+		home->alert_count = 0;
+		schedule_in(world, HOUR, on_count, home, unused);
 		if (uses_with_spare(home, relay))
 			schedule_in(world, HOUR, on_check, home, relay->index);
 	}

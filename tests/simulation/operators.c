@@ -336,7 +336,7 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 
 	if (event->code != EVENT_ALERT_RAISED && event->code != EVENT_ALERT_CLEARED)
 		return;
-	node->relay_alerts += strcmp(event->reason.text, "relay_not_connected") == 0;
+	node->alert_count++;
 	domain = world_find_domain(world, event->reason.text);
 	if (domain == NULL)
 		return;

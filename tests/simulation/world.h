@@ -196,7 +196,7 @@ struct node {
 	/* Alerts that the operator has received, per local domain. */
 	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert is active */
 	int64_t alerted_ms[WORLD_DOMAINS_MAX]; /* when an alert was last raised or cleared */
-	unsigned relay_alerts;                 /* alerts and recovery notices about withdrawn relays */
+	unsigned alert_count;                  /* alerts and recovery notices, one for each subject */
 
 	struct mta mta;
 	struct served_zone zones[POOLS_MAX];
