@@ -3,15 +3,20 @@
 
 #include "proto/util/alloc.h"
 
+static unsigned limit_of(enum finding_code code)
+{
+	/* The owner needs every relay's count of expired mail, and each absent relay hides its symptoms. */
+	if (code == FINDING_MAIL_EXPIRED || code == FINDING_RELAY_NOT_CONNECTED)
+		return WARNINGS_MAX / 4;
+	/* Our server deferring mail is one problem, however many relays report it. */
+	return code == FINDING_MTA_DEFERS ? 1 : WARNINGS_PER_CODE_MAX;
+}
+
 struct finding *warning_put(struct warning_scan *scan, struct finding finding)
 {
 	struct finding *slot = &scan->discarded;
-	/* The owner needs every relay's count of expired mail, and each absent relay hides its symptoms. */
-	bool is_per_relay =
-	        finding.code == FINDING_MAIL_EXPIRED || finding.code == FINDING_RELAY_NOT_CONNECTED;
-	unsigned limit = is_per_relay ? WARNINGS_MAX / 4 : WARNINGS_PER_CODE_MAX;
 
-	if (scan->count < WARNINGS_MAX && scan->per_code[finding.code] < limit) {
+	if (scan->count < WARNINGS_MAX && scan->per_code[finding.code] < limit_of(finding.code)) {
 		slot = array_add(&scan->list, &scan->count, sizeof *slot);
 		scan->per_code[finding.code]++;
 	}

@@ -153,7 +153,9 @@ static void check_daemon(struct warning_scan *scan)
 		add_plain(scan, FINDING_DRAINING);
 	if (inputs->queue->is_failing)
 		warning_add(scan, FINDING_QUEUE_LISTING_FAILED, NULL, &inputs->queue->reason);
-	if (settings_has_relay_mta(scan->settings))
+	/* Writing the tables needs the relay's configuration, whose loss also stops the relay. */
+	if (settings_has_relay_mta(scan->settings) &&
+	        (inputs->mta->is_up || inputs->mta->is_deferring || !inputs->mta->is_known))
 		check_write(scan, JOB_ROUTE_MAPS, NULL);
 	if (reason_is_set(&inputs->zone->reason))
 		warning_add(scan, FINDING_ZONE_UPDATE_FAILED, NULL, &inputs->zone->reason);

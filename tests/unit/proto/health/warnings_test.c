@@ -28,10 +28,12 @@ static void lists_expired_mail_at_all_eight_relays(void **state)
 	(void)state;
 	for (unsigned i = 0; i < 8; i++) {
 		warning_add(&scan, FINDING_MAIL_EXPIRED, NULL, NULL);
+		warning_add(&scan, FINDING_FRIEND_REQUEST, NULL, NULL);
 		warning_add(&scan, FINDING_MTA_DEFERS, NULL, NULL);
 	}
 	assert_int_equal(scan.per_code[FINDING_MAIL_EXPIRED], 8);
-	assert_int_equal(scan.per_code[FINDING_MTA_DEFERS], WARNINGS_PER_CODE_MAX);
+	assert_int_equal(scan.per_code[FINDING_MTA_DEFERS], 1);
+	assert_int_equal(scan.per_code[FINDING_FRIEND_REQUEST], WARNINGS_PER_CODE_MAX);
 	free(scan.list);
 }
 
