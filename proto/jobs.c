@@ -374,6 +374,7 @@ static const struct field alert_request_fields[] = {
         FIELD(FIELD_NAMES, struct alert_request, subjects, 0),
         KEYWORD_FIELD(struct alert_request, kind, alert_kind_names),
         FIELD(FIELD_FLAG, struct alert_request, wants_local_copy, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct alert_request, is_offline, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct alert_request, may_be_deferred, 0, .is_appended = true),
 };
 static const struct schema alert_request_schema = {

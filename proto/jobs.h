@@ -397,8 +397,12 @@ extern const char *const alert_kind_names[ALERT_KINDS];
 struct alert_request {
 	enum alert_kind kind;
 	struct domain_list subjects; /* local domains and warning names; empty only for ALERT_TEST */
-	/* If it can't be sent, mail it to our postmaster. The job then fails with FAILURE_POSTMASTER_ONLY. */
+	/*
+	 * ALERT_FIRING: if it can't be sent, mail it to our postmaster and fail with FAILURE_POSTMASTER_ONLY.
+	 * ALERT_RESOLVED: mail it only to our postmaster, and succeed even if that fails.
+	 */
 	bool wants_local_copy;
+	bool is_offline; /* skip the local MTA, in whose queue the recovery notice would overtake the alert */
 	bool may_be_deferred; /* it may get stuck at the exit, so send that copy even if it was mailed */
 };
 

@@ -351,25 +351,31 @@ static enum alert_kind kind_of(const struct alert *due)
 	return due->is_failing ? ALERT_FIRING : ALERT_RESOLVED;
 }
 
+/* Returns true if only the postmaster got the alert, so that nobody else may get its recovery notice. */
+static bool is_local_recovery(const struct alert *due)
+{
+	return !due->is_failing && !due->is_raised;
+}
+
 /* The postmaster gets one copy of an undeliverable alert, and later its recovery notice. */
 static bool wants_local_copy(const struct alert *due)
 {
 	return due->is_failing ? !due->has_local_copy : !due->is_raised;
 }
 
-/* Picks the kind of alert to send next, preferring one that still needs a copy for the postmaster. */
-static enum alert_kind next_kind(
+/* Picks the alert to send next, preferring one that is for the postmaster. Returns NULL if none is due. */
+static const struct alert *next_due(
         const struct alerts *alerts, const struct context *ctx, const struct path_checks *checks)
 {
-	enum alert_kind kind = ALERT_TEST;
+	const struct alert *next = NULL;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *alert = &alerts->list[i];
 
-		if (is_due(alert, ctx, checks) && (kind == ALERT_TEST || wants_local_copy(alert)))
-			kind = kind_of(alert);
+		if (is_due(alert, ctx, checks) && (next == NULL || wants_local_copy(alert)))
+			next = alert;
 	}
-	return kind;
+	return next;
 }
 
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
@@ -377,14 +383,18 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 {
 	struct alert_request *batch = &request->alert;
 	struct domain_name previous = {""};
+	const struct alert *next = next_due(alerts, ctx, checks);
+	bool is_local = next != NULL && is_local_recovery(next);
 
-	batch->kind = alerts->kind_in_request = next_kind(alerts, ctx, checks);
-	alerts->in_request = destination_of(ctx->settings);
+	batch->kind = alerts->kind_in_request = next != NULL ? kind_of(next) : ALERT_TEST;
+	batch->is_offline = checks->count > 0 && checks->list[0].diagnosis.code == FINDING_OFFLINE;
+	alerts->in_request = is_local ? no_destination : destination_of(ctx->settings);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 		struct domain_name name = name_of(alert);
 
-		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == batch->kind;
+		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == batch->kind &&
+		                       is_local_recovery(alert) == is_local;
 		if (!alert->is_in_request)
 			continue;
 		batch->wants_local_copy |= wants_local_copy(alert);
@@ -396,10 +406,13 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 	return batch->subjects.count > 0 || is_test_due(alerts, ctx);
 }
 
-/* A real alert does not wait out the backoff of a failed test, since it may get through by mail. */
-static void request_delivery(const struct alerts *alerts, const struct context *ctx)
+/*
+ * A real alert does not wait out the backoff of a failed test, since it may get through by mail. Nor does a
+ * notice that goes only to the postmaster.
+ */
+static void request_delivery(const struct alerts *alerts, const struct context *ctx, const struct alert *due)
 {
-	if (alerts->kind_in_request == ALERT_TEST)
+	if (alerts->kind_in_request == ALERT_TEST || is_local_recovery(due))
 		task_schedule(ctx, JOB_ALERT, NO_SUBJECT, ctx->now.mono_ms);
 	else
 		task_want(ctx, JOB_ALERT, NO_SUBJECT);
@@ -425,7 +438,7 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 		if (!is_wanted || ends_silently)
 			alert->since_s = 0;
 		else if (!alert->is_in_request && is_due(alert, ctx, checks))
-			request_delivery(alerts, ctx);
+			request_delivery(alerts, ctx, alert);
 	}
 	drop_ended(alerts, ctx);
 }
@@ -442,14 +455,10 @@ static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind ki
 		alert->since_s = 0;
 }
 
-static void on_local_copy(struct alert *alert, struct context *ctx, enum alert_kind kind)
+static void on_local_copy(struct alert *alert, struct context *ctx)
 {
-	if (kind == ALERT_FIRING) {
-		alert->has_local_copy = true;
-		persist(ctx, alert);
-	} else if (!alert->is_raised) {
-		alert->since_s = 0;
-	}
+	alert->has_local_copy = true;
+	persist(ctx, alert);
 }
 
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result)
@@ -460,7 +469,7 @@ void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct j
 		if (alerts->list[i].is_in_request && is_sent)
 			on_sent(&alerts->list[i], ctx, alerts->kind_in_request);
 		else if (alerts->list[i].is_in_request && result->reason.failure == FAILURE_POSTMASTER_ONLY)
-			on_local_copy(&alerts->list[i], ctx, alerts->kind_in_request);
+			on_local_copy(&alerts->list[i], ctx);
 		alerts->list[i].is_in_request = false;
 	}
 	drop_ended(alerts, ctx);

@@ -7,7 +7,8 @@
  * due together share a message. Warnings about members are tracked per member, so a relay that has been dead
  * for months does not mask the next failure.
  *
- * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime.
+ * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime. If the
+ * problem ends first, only the postmaster gets the recovery notice.
  *
  * Each subject is persisted with the time it started failing, so a restart does not repeat, lose or delay an
  * alert. The checks need time to rediscover a problem after startup, so a restored alert is kept for at least

@@ -305,6 +305,19 @@ def test_alert_falls_back_to_postmaster_if_exits_fail(job, exit_eva):
     assert len(received) == 1 and "postmaster@ana.test" in email.message_from_bytes(received[0])["To"]
 
 
+def test_offline_alert_and_its_recovery_notice_go_only_to_the_postmaster(job, request):
+    domains = f"{sandbox.SCRATCH}/etc/meshd/test/domains"
+    sandbox.write(domains, "ana.test\n")
+    request.addfinalizer(lambda: sandbox.write(domains, ""))
+    received, alert = [], {"subjects": ["ana.test"], "wants_local_copy": True}
+    with serving(scripted({}, received), "127.0.0.1"):
+        assert "postmaster-only" in str(job("alert", kind="firing", is_offline=True, **alert))
+    with serving(scripted({}, received), "127.0.0.1"):
+        job("alert", kind="resolved", **alert)
+    assert len(received) == 2
+    assert all("postmaster@ana.test" in email.message_from_bytes(each)["To"] for each in received)
+
+
 def test_quarantine_notice_goes_to_the_postmaster(job):
     received = []
     with serving(scripted({}, received), "127.0.0.1"):

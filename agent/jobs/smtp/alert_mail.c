@@ -359,16 +359,15 @@ static char *get_alert_text(const struct paths *paths, const struct alert_reques
 	return get_text(paths, arguments, "For details, run:\n  meshctl status\n");
 }
 
-void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
+static void send_alert(const struct worker *worker, const struct alert_request *alert, const char *subject,
+        const char *text, struct job_result *result)
 {
 	const struct settings *settings = &worker->config->settings;
-	const struct alert_request *alert = &request->alert;
 	const char *at_sign = strrchr(settings->alert_to, '@');
 	bool wants_copy = alert->wants_local_copy && settings->domain_count > 0;
 	struct delivery delivery = {
-	        .deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS - (wants_copy ? POSTMASTER_MS : 0)};
-	char *text = get_alert_text(worker->paths, alert);
-	char *subject = format_subject(alert, headline_of(text));
+	        .deadline_ms = blocking_now_ms() + JOB_TIMEOUT_MS - (wants_copy ? POSTMASTER_MS : 0),
+	        .skips_local_mta = alert->is_offline};
 	bool has_command = settings->alert_command[0] != '\0', is_test = alert->kind == ALERT_TEST;
 	bool is_sent = has_command && run_command(worker, alert, subject, text, &delivery.reason);
 	/* A test does not fall back to mail, which would hide a broken command. */
@@ -389,6 +388,18 @@ void job_alert(const struct worker *worker, const struct job_request *request, s
 	}
 	if (result->error != JOB_OK && wants_copy && deliver_to_postmaster(worker, subject, text))
 		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(FAILURE_POSTMASTER_ONLY));
+}
+
+void job_alert(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	const struct alert_request *alert = &request->alert;
+	char *text = get_alert_text(worker->paths, alert);
+	char *subject = format_subject(alert, headline_of(text));
+
+	if (alert->kind == ALERT_RESOLVED && alert->wants_local_copy)
+		deliver_to_postmaster(worker, subject, text);
+	else
+		send_alert(worker, alert, subject, text, result);
 	free(subject);
 	free(text);
 }

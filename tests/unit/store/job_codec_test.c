@@ -73,7 +73,8 @@ static const struct sample requests[] = {
         {JOB_ROUTE_MAPS,
                 "{'probe_hosts':[],'key':" KEY ",'routes':[{'domain':'a.test','state':'on-hold'," HOP(
                         "null", "0", "") ",'size_limit':9}]}\n"},
-        {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved','wants_local_copy':true}\n"},
+        {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved','wants_local_copy':true,'is_offline':true,"
+                    "'may_be_deferred':false}\n"},
         {JOB_MTA_PROBE, "{}\n"},
 };
 

@@ -20,6 +20,7 @@ static unsigned subject_count; /* subjects in the latest job */
 static unsigned local_copies;  /* copies sent to the postmaster */
 static bool is_command_broken;
 static bool has_postmaster;
+static bool was_local, was_offline; /* flags of the latest job */
 
 static bool prepare(struct core *core, struct bytes subject, struct job_request *request)
 {
@@ -82,6 +83,8 @@ static enum sent take_effects(enum job_error error)
 				local_copies++;
 			}
 			sent = (enum sent)effect.request->alert.kind;
+			was_local = effect.request->alert.wants_local_copy;
+			was_offline = effect.request->alert.is_offline;
 			subject_count = effect.request->alert.subjects.count;
 			tasks_on_result(&ctx, &result);
 		}
@@ -249,6 +252,7 @@ static void the_postmaster_gets_one_copy_while_an_alert_is_retried(void **state)
 	assert_int_equal(local_copies, 2);
 	domains[0].state = domains[1].state = EVIDENCE_VERIFIED;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), TEST_ALERT);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 }
 
@@ -384,6 +388,26 @@ static void a_broken_command_is_tested_without_delaying_alerts(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 }
 
+static void a_recovery_notice_goes_only_where_the_alert_went(void **state)
+{
+	(void)state;
+	has_postmaster = true;
+	break_domain(1);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_false(was_offline);
+	domains[0].diagnosis.code = FINDING_OFFLINE;
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_ERROR_FAILED), ALERT);
+	assert_true(was_offline);
+	domains[0].diagnosis.code = FINDING_NONE;
+	domains[0].state = domains[1].state = EVIDENCE_VERIFIED;
+	for (unsigned i = 0; i < 2; i++) {
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+		assert_int_equal(subject_count, 1);
+		assert_int_equal(was_local, i == 0);
+	}
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
@@ -396,4 +420,5 @@ UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage
         TEST(retries_failed_alert_with_backoff), TEST(restart_does_not_delay_or_repeat_alert),
         TEST(restart_does_not_resolve_alert), TEST(verifies_new_destination_once_across_restarts),
         TEST(sends_test_alerts_after_failure_until_one_succeeds), TEST(a_revealed_symptom_gets_time_to_clear),
-        TEST(a_broken_command_is_tested_without_delaying_alerts))
+        TEST(a_broken_command_is_tested_without_delaying_alerts),
+        TEST(a_recovery_notice_goes_only_where_the_alert_went))
