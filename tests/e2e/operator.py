@@ -99,6 +99,7 @@ def _findings(objects, known, prefix=""):
 
 def doctor_findings(community, name, known=()):
     output = community[name].sh("meshctl --json --explain doctor", check=False)
+    community.on_findings(json.loads(output))
     return _findings([each for each in json.loads(output) if not is_tolerated(each)], known, "doctor:")
 
 

@@ -23,7 +23,7 @@ UNITS = f"meshd@{NET} {INGRESS}"  # the units that every member runs
 
 _MAIN_CF = "/etc/postfix/main.cf"
 _BACKUP = "/var/home/copy"
-_AS_MONITORING_USER = "setpriv --reuid=nobody --regid=meshd --clear-groups"
+AS_MONITORING_USER = "setpriv --reuid=nobody --regid=meshd --clear-groups"
 _DIAGNOSTICS = (
     "meshctl status",
     "meshctl members",
@@ -48,12 +48,17 @@ def finding_names(finding):
     return [finding["code"], f"{finding['code']}/{finding.get('detail', '')}"]
 
 
+def _findings_in(status):
+    return [each["diagnosis"] for each in status["domains"] if each["diagnosis"]] + status["warnings"]
+
+
 class Community(World):
     """For `vpn`, see World.add_machine(). `on_command` is called with the arguments and result of run()."""
 
     def __init__(self, build, vpn="tinc", on_command=lambda name, line, output: None):
         super().__init__()
         self.build, self._vpn, self.on_command = build, vpn, on_command
+        self.on_findings = lambda findings: None  # called with the findings that a test has read
         sandbox.on_failure(self.diagnostics)
 
     def __getitem__(self, name):
@@ -191,18 +196,23 @@ class Community(World):
         """Returns the parsed output of `meshctl --json COMMAND`."""
         return json.loads(self[name].sh(f"meshctl --json --explain {command}"))
 
+    def parse_status(self, text):
+        status = json.loads(text)
+        self.on_findings(_findings_in(status))
+        return status
+
     def status(self, name, as_root=False):
         """Returns the parsed status, by default as an unprivileged user in the meshd group.
 
         As root, meshctl also inspects the machine and may find a better remedy. That starts dozens of
         processes, so avoid it when polling.
         """
-        user = "" if as_root else _AS_MONITORING_USER
-        return json.loads(self[name].sh(f"{user} meshctl --json --explain status"))
+        user = "" if as_root else AS_MONITORING_USER
+        return self.parse_status(self[name].sh(f"{user} meshctl --json --explain status"))
 
     def check(self, name):
         """Runs `meshctl check` as an unprivileged user. Returns the same format as status()."""
-        return json.loads(self[name].sh(f"{_AS_MONITORING_USER} meshctl --json --explain check"))
+        return self.parse_status(self[name].sh(f"{AS_MONITORING_USER} meshctl --json --explain check"))
 
     def member(self, name, other):
         """Returns the entry for `other` in a member's `meshctl members`. Fails if there is none."""
@@ -263,10 +273,7 @@ class Community(World):
 
     def findings(self, name, as_root=False):
         """Returns the diagnoses of a member's domains, then its warnings, as in the JSON of status()."""
-        status = self.status(name, as_root)
-        return [domain["diagnosis"] for domain in status["domains"] if domain["diagnosis"]] + status[
-            "warnings"
-        ]
+        return _findings_in(self.status(name, as_root))
 
     def wait_for_finding(self, name, code, seconds=SECONDS):
         """Waits for a finding with this code and returns it as root sees it."""

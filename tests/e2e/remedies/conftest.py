@@ -27,3 +27,8 @@ def community(build):
     community.run("luz", "meshctl check")
     community.wait_until_mail_arrives("luz")
     return community
+
+
+@pytest.fixture(autouse=True)
+def one_fault(one_fault):
+    return one_fault

@@ -2,7 +2,6 @@
 """Fault injection and repair helpers shared by the remedy tests."""
 
 import contextlib
-import json
 
 from tests.e2e.operator import DETECTION_SECONDS, is_tolerated
 from tests.e2e.scenario import LUZ
@@ -25,7 +24,7 @@ def check(community, name, expected_status, code=None):
     Warnings that are normal for a small community are ignored.
     """
     output, _, exit_status = community[name].sh("meshctl --json --explain check; echo -n $?").rpartition("\n")
-    status = json.loads(output)
+    status = community.parse_status(output)
     findings = [each for each in [status["cause"], *status["warnings"]] if each]
     problems = {name: each for each in findings if not is_tolerated(each) for name in finding_names(each)}
     assert not status["pending_tests"]

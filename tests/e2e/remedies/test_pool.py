@@ -6,9 +6,11 @@ import re
 import pytest
 
 from tests.e2e.remedies.helpers import delete_record, dump_pool, leave, nsd_zone
+from tests.e2e.remedies.relay_faults import wait_for_state
+from tests.support import sandbox
 from tests.support.world import NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=480), pytest.mark.ordered]
 
 NSD_CONF = "/etc/nsd/nsd.conf.d/meshd.conf"
 
@@ -64,6 +66,23 @@ def test_publisher_missing_from_delegation(community, operator):
 def test_one_of_two_name_servers_stopped(community, operator):
     community["rosa"].sh("systemctl stop nsd")
     operator.repair("luz")
+
+
+@pytest.mark.remedy("relay_not_connected")
+def test_a_relay_and_publisher_is_unplugged(community, one_fault):
+    rosa = community.members.pop("rosa")
+    sandbox.run("ip", "link", "set", "wan-rosa", "nomaster")
+    community.check("luz")
+    wait_for_state(community, "rosa", "broken")
+    one_fault.verify()  # now that her name server and canaries have both failed
+    remedy = community.wait_for_finding("luz", "relay_not_connected")["remedy"]
+    assert remedy.startswith("Check that rosa is running")
+
+    sandbox.run("ip", "link", "set", "wan-rosa", "master", "wan")
+    community.members["rosa"] = rosa
+    rosa.sh(f"systemctl restart tinc@{NET} meshd@{NET}")  # as a reboot would
+    community.check("luz")
+    wait_for_state(community, "rosa", "verified")
 
 
 @pytest.mark.remedy("own_ns_faulty/no_transfer")
