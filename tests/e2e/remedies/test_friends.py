@@ -33,7 +33,7 @@ def test_friend_request_from_friend_of_friend(community, operator):
 def test_relay_only_member_adds_first_domain(community, operator):
     """Her Postfix has no external port yet. `domain add` explains how to add one."""
 
-    def add_domain():
+    def add_domain(_):
         add = "meshctl domain add paz.example"
         refusal = " ".join(paz.sh(f"! {add}").split())
         port, command = re.search(r"such as (\d+), then run: (.*?) usage:", refusal).groups()
@@ -43,7 +43,7 @@ def test_relay_only_member_adds_first_domain(community, operator):
     paz = community.join("paz", 13, "--public-address 203.0.113.13")
     community.setup_relay("paz")
     community.host_domains("paz", "paz.example")
-    add_domain()
+    operator.add_manual_step("no_friends", add_domain)
     operator.repair("paz")
 
 
