@@ -430,7 +430,7 @@ enum exit_status command_friend_add(struct cli *cli)
 	if (status == EXIT_OK)
 		print_json(json_pack("{s:s, s:s}", "name", line.name, "key", key_text(line.key).text));
 	if (status == EXIT_OK && !is_by_name && !cli->is_json) {
-		print(_("If %s hasn't added you yet, ask them to run:\n"
+		print(_("If %s hasn't added you yet, run this there:\n"
 		        "  {remote}meshctl friend add\n"
 		        "They will need to paste your key line:\n"),
 		        line.name);

@@ -556,7 +556,7 @@ const struct message_template warning_templates[] = {
                 .text = N_("You no longer publish {pool}, but senders still query your name server {host}. "
                            "Its copy of the zone is going stale."),
                 .remedy = N_("A publisher can redirect all of the pool's mail, so choose someone whom every "
-                             "member trusts. Ask a friend with a relay to run:\n"
+                             "member trusts. On their relay, run:\n"
                              "  {remote}meshctl setup publisher\n"
                              "Yours is the only working name server. Keep it and its NS record until there "
                              "is another."),

@@ -107,7 +107,7 @@ def test_keeps_configured_exits_and_adds_new_ones_only_on_request(setup):
 @pytest.mark.parametrize(
     "arguments, variables, message",
     [
-        (["ana", "paz"], {}, "Ask paz to run:\n  meshctl setup exit"),
+        (["ana", "paz"], {}, "On paz, run:\n  meshctl setup exit"),
         (["--server", "sendmail"], {}, "must be one of: Postfix"),
         (["--server", "stalwart"], {}, "not supported for Stalwart"),
         (["--server", "maddy"], {}, "or for maddy"),

@@ -44,7 +44,7 @@ _LINGERING_FINDINGS = {"relay_fails", "publisher_reaches_nobody"}
 
 # Where to run a remedy that does not identify a member by name.
 _ADDRESSEES = {
-    "ask a friend": ["rosa"],
+    "on their relay": ["rosa"],
     "a friend's server": ["rosa"],
     "on another relay": ["rosa"],
     "on each of your relays": ["ana", "rosa"],

@@ -120,7 +120,7 @@ def check_until_gone(community, code):
 def test_setup_without_exit_prints_command_for_friend(community, luz):
     output = luz.sh(f"{SETUP} --server nonsense; {SETUP}", check=False)
     assert "must be one of: Postfix" in output
-    output = community.run("vps", re.search(r"Ask a friend to run:\n  (.*)", output)[1])
+    output = community.run("vps", re.search(r"a friend's server, run:\n  (.*)", output)[1])
     assert "InternalHosts" not in output and "lending" not in output
 
 

@@ -88,8 +88,8 @@ explain_missing_offer() {
 	[ -z "$offers" ] || info "Available exits: %s" "$offers" >&2
 	info "To send through a friend, you must allow them to carry your mail
 		(meshctl friend allow NAME), and they must offer an exit." >&2
-	die "Ask %s to run:
-		  {remote}meshctl setup exit" "${exit:-$(translate "a friend")}"
+	die "On %s, run:
+		  {remote}meshctl setup exit" "${exit:-$(translate "your VPS or a friend's server")}"
 }
 
 # --- SPF ---
