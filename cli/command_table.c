@@ -208,7 +208,7 @@ const struct command command_table[] = {
 			{"--force", NULL, N_("with mx-key: switch now, even if mail is deferred")},
 		},
 		.examples = {"setup relay --dry-run", "setup home mail.provider.example 25",
-			"setup exit --name vps --vpn wireguard 500", "setup outbound --server mailcow ana rosa"},
+			"setup exit --name vps 500", "setup outbound --server mailcow ana rosa"},
 	},
 	{
 		.name = "undo", .run = command_undo, .group = GROUP_SET_UP,

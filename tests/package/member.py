@@ -136,16 +136,16 @@ class Member(System):
                 os.write(self._terminal, f"{answer}\n".encode())
         return self.transcript[start:]
 
+    def _is_blank(self):
+        return not self.sh_in_meshd_env("ls /etc/meshd/*/meshd.conf 2>/dev/null", check=False)
+
     def type(self, line, *expected):
         """Enters a command at the terminal and returns its output, which must contain each expected text.
 
-        Adds --test-networks to the command that creates the member, since documentation addresses are not public.
+        Adds --test-networks when creating the member, since documentation addresses are not public.
         """
         self.commands.add(line)
-        is_init = line.startswith("meshctl init") or (
-            line.startswith("meshctl setup")
-            and not self.sh_in_meshd_env("find /etc/meshd/ -name meshd.conf 2>/dev/null", check=False)
-        )
+        is_init = line.startswith("meshctl init") or (line.startswith("meshctl setup") and self._is_blank())
         option = f" --test-networks {PUBLIC_NETWORK}" if is_init else ""
         os.write(self._terminal, f"{line}{option}\n".encode())
         output = self._read_until_prompt()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the "Home server and VPS" walkthrough in doc/getting-started.md on real terminals.
 
-Then replaces the VPS per doc/how-to/replace-vps.md. 
+Then replaces the VPS per doc/how-to/replace-vps.md.
 
     home  Debian's Postfix behind NAT; the ISP blocks port 25 in both directions
     vps   systemd-resolved, an unqualified host name, and no mail server

@@ -177,7 +177,7 @@ save_settings() {
 restore_settings() {
 	# shellcheck disable=SC2086 # split into words
 	[ "$old_exits" = "$(configured_exits)" ] || write_exits "$conf" $old_exits
-	[ $had_password = yes ] || rm -f "$password_file"
+	[ "$had_password" = yes ] || rm -f "$password_file"
 	[ -z "${MESHD_ALERT_TO:-}" ] || replace_line "$conf" "alert_to $MESHD_ALERT_TO"
 	reload_meshd
 	[ "$missing" = no ] || query_meshd check >/dev/null || : # lets meshd see that the port has closed

@@ -428,8 +428,9 @@ report_errors() {
 
 require_preconditions() {
 	require_public_address
-	[ -e "$etc/tls.pem" ] || [ -n "${MESHD_NEW_SERVER:-}" ] || die "%s/tls.pem is missing. To create it, run:
-		  meshctl init" "$etc"
+	[ -e "$etc/tls.pem" ] || [ -n "${MESHD_NEW_SERVER:-}" ] ||
+		die "%s/tls.pem is missing. To create it, run:
+			  meshctl init" "$etc"
 	other_net=$(sed -n "s/^instance$tab//p" "$journal_dir/$part" 2>/dev/null | grep -vFx "$net") &&
 		die "This machine is already a relay for the network %s, and it can relay for only one." \
 			"$other_net"
@@ -451,7 +452,8 @@ plan_new_server() {
 	has_address "$vpn_address" || plan_change "Install a VPN, on port 655." || :
 	plan_change "Install Postfix, and receive mail on port 25 for the servers that you add." || :
 	[ "${is_exit:-no}" = no ] ||
-		plan_change "Send their outbound mail, to at most %s recipients a day each." "$outbound_limit" || :
+		plan_change "Send their outbound mail, to at most %s recipients a day each." \
+			"$outbound_limit" || :
 	! port_25_is_taken || plan_change "Show you how to move your mail server off port 25." || :
 	finish
 }
