@@ -190,7 +190,7 @@ def test_help_shows_usage_options_and_examples(blank):
     assert noun.startswith("usage: meshctl domain ") and "usage: meshctl domain add [--force] DOMAIN" in noun
     assert noun.count("meshctl domain remove") > 1 and "friend" not in noun.partition("Examples:")[2]
     assert command.startswith("usage: meshctl trace [--since ") and " Options: --since " in command
-    assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... Getting started: init ")
+    assert overview.startswith("usage: meshctl [OPTION]... COMMAND [ARGUMENT]... To get started, ")
     assert " Options: --" in overview and overview.endswith('COMMAND --help" for details and examples.')
     assert "Options:" not in words_of("members")
 

@@ -64,6 +64,7 @@ static const struct use {
 
         {"complete", .reason = ONLY_READS},
         {"explain", .reason = ONLY_READS},
+        {"next-step", .reason = ONLY_READS},
         {"codes", .reason = ONLY_READS},
         {"relay-config", .reason = ONLY_READS},
         {"dns", .reason = ONLY_READS},
