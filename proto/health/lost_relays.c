@@ -44,26 +44,17 @@ struct finding lost_relays_finding(const struct lost_relays *lost)
 	return (struct finding){.code = FINDING_RELAYS_NOT_CONNECTED, .count = lost->count};
 }
 
-static bool is_symptom(
-        const struct lost_relays *lost, const struct health_inputs *inputs, const struct finding *diagnosis)
+static bool is_symptom(const struct lost_relays *lost, const struct finding *diagnosis)
 {
-	const struct dial_target *target = dialer_find(&inputs->peers->dialer, diagnosis->member);
-	enum finding_code code = diagnosis->code;
-
 	/* An unknown address in DNS may be a forgotten relay's, so don't advise deleting it. */
-	if (code == FINDING_MX_ADDRESSES_WRONG || code == FINDING_NS_MISLEADS)
+	if (diagnosis->code == FINDING_MX_ADDRESSES_WRONG || diagnosis->code == FINDING_NS_MISLEADS)
 		return lost->unknown > 0 && !diagnosis->has_member && diagnosis->address.length > 0;
-	if (target == NULL || target->connected_until_ms == NEVER_MS)
-		return false;
-	if (code == FINDING_RELAY_FAILS)
-		return diagnosis->detail != canary_outcome_names[CANARY_REFUSED];
-	return code == FINDING_RELAY_NOT_CONNECTED || code == FINDING_RELAY_UNREACHABLE;
+	return diagnosis->code == FINDING_RELAY_NOT_CONNECTED;
 }
 
-struct finding lost_relays_explain(
-        const struct lost_relays *lost, const struct health_inputs *inputs, struct finding diagnosis)
+struct finding lost_relays_explain(const struct lost_relays *lost, struct finding diagnosis)
 {
 	struct finding cause = lost_relays_finding(lost);
 
-	return cause.code != FINDING_NONE && is_symptom(lost, inputs, &diagnosis) ? cause : diagnosis;
+	return cause.code != FINDING_NONE && is_symptom(lost, &diagnosis) ? cause : diagnosis;
 }

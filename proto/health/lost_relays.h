@@ -24,5 +24,4 @@ struct lost_relays lost_relays_count(const struct context *ctx, const struct hea
 struct finding lost_relays_finding(const struct lost_relays *lost);
 
 /* Returns lost_relays_finding() if there is one and `diagnosis` is a symptom of it, otherwise `diagnosis`. */
-struct finding lost_relays_explain(
-        const struct lost_relays *lost, const struct health_inputs *inputs, struct finding diagnosis);
+struct finding lost_relays_explain(const struct lost_relays *lost, struct finding diagnosis);

@@ -615,7 +615,7 @@ static struct finding diagnose_stage(const struct path *path, enum stage stage)
 {
 	struct finding finding = absent_friend_explain(path->inputs, stage_checks[stage].diagnose(path));
 
-	return lost_relays_explain(&path->lost, path->inputs, finding);
+	return lost_relays_explain(&path->lost, finding);
 }
 
 /* Evidence that mail got through is out of date once a stage that it relied on has broken. */
