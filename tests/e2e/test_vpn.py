@@ -145,9 +145,8 @@ class Scenario:
         eva = community.add_machine("eva", 15, vpn="none")
         eva.router = Router(eva)
         eva.install(community.build)
-        eva.write(
-            f"/usr/local/bin/{self.key_maker}", "#!/bin/sh\nkill -9 $(cat /run/init.pid)\nexit 1\n", 0o755
-        )
+        killer = '#!/bin/sh\n[ "$1" = --version ] || kill -9 $(cat /run/init.pid)\nexit 1\n'
+        eva.write(f"/usr/local/bin/{self.key_maker}", killer, 0o755)
         init = f"meshctl --net {NET} init --yes --name eva --vpn {self.kind} --test-networks {PUBLIC_NETWORK}"
         eva.sh(f"echo $$ >/run/init.pid; exec {init}", check=False)
         eva.sh(f"rm /usr/local/bin/{self.key_maker}; test -e /etc/meshd/*/meshd.conf")
