@@ -123,17 +123,23 @@ json_t *doctor_findings_new(const json_t *view)
 
 void render_doctor(FILE *out, const json_t *view)
 {
+	const json_t *outbound = field_object(view, "outbound");
 	json_t *findings = doctor_findings_new(view);
 
-	if (json_array_size(json_object_get(view, "facts")) == 0)
+	if (json_array_size(findings) == 0)
 		fprintf(out, "%s\n",
 		        _("The system checks found no problems. For the state of your mail, run:\n"
 		          "  meshctl status"));
 	for (size_t i = 0; i < json_array_size(findings); i++) {
-		if (i > 0 || json_array_size(json_object_get(view, "facts")) == 0)
+		if (i > 0)
 			fputc('\n', out);
 		finding_print_item(out, view, json_array_get(findings, i));
 	}
+	/* meshd cannot read every server's settings, so this may be the only sign of a lost smarthost. */
+	if (field_equals(outbound, "state", "untested") && json_object_get(outbound, "login_age_s") == NULL)
+		fprintf(out, "\n%s\n",
+		        _("Your mail server has not used your exits yet. To see the settings it needs, run:\n"
+		          "  meshctl setup outbound"));
 	print_hints(out, view);
 	json_decref(findings);
 }

@@ -138,6 +138,26 @@ struct blockage {
 	const struct reason *reason; /* may be NULL */
 };
 
+/*
+ * Returns true if the mail server lacked the smarthost setting at the last listing, and no login contradicts
+ * that. After a restore, no login is on record.
+ */
+static bool has_lost_smarthost(const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct smarthost_status *port = port_of(inputs);
+	const struct queue_monitor *queue = inputs->home_queue;
+	int64_t listed_s = (ctx->now.wall_ms - (ctx->now.mono_ms - queue->listed_ms)) / 1000;
+
+	if (!queue->lacks_smarthost || queue->is_unavailable || !inputs->ingress->is_running)
+		return false;
+	if (inputs->exits->new_since_s != 0)
+		return false; /* setup is unfinished */
+	if (port->login_s == 0)
+		return ctx->settings->exit_count > 0;
+	/* A login from elsewhere means that the sender is another server, such as a container. */
+	return address_is_loopback(&port->login_client) && port->login_s < listed_s;
+}
+
 /* We can inspect the queue only for a local Postfix. For other servers, rely on smarthost port activity. */
 static struct blockage find_blockage(const struct context *ctx, const struct health_inputs *inputs)
 {
@@ -147,12 +167,7 @@ static struct blockage find_blockage(const struct context *ctx, const struct hea
 
 	if (queue->outbound_count > 0)
 		return (struct blockage){"queued", queue->outbound[0].count, &queue->outbound[0].reason};
-	/*
-	 * Report a missing smarthost setting only if the last login came from this host. Otherwise, setup is
-	 * unfinished or the sender is in a container.
-	 */
-	if (queue->lacks_smarthost && inputs->exits->new_since_s == 0 && !queue->is_unavailable &&
-	        address_is_loopback(&port->login_client))
+	if (has_lost_smarthost(ctx, inputs))
 		return (struct blockage){"no_smarthost", 0, NULL};
 	if (port->failed_logins >= FAILURE_THRESHOLD && port->failed_login_s >= recent_s)
 		return (struct blockage){"login", port->failed_logins, NULL};

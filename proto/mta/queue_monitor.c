@@ -150,8 +150,8 @@ bool queue_monitor_on_result(struct queue_monitor *queue, struct context *ctx, c
 		                                                      : EVENT_QUEUE_LISTING_OK,
 		                           .reason = queue->reason});
 	queue->is_failing = is_failing;
-	/* Queued mail may be stuck, so keep polling at the short interval even in steady state. */
-	if (queue->count > 0 || queue->outbound_count > 0)
+	/* Something may be wrong, so keep polling at the short interval even in steady state. */
+	if (queue->count > 0 || queue->outbound_count > 0 || queue->lacks_smarthost)
 		task_schedule(ctx, result->type, NO_SUBJECT,
 		        ctx->now.mono_ms + job_types[result->type].task.interval_ms);
 	return !queue->is_unavailable;

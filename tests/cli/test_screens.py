@@ -423,6 +423,13 @@ def test_offline_screen_still_shows_expiring_mail(render):
     assert "about to expire" in render("status", {**status, "warnings": [{"code": "mail_expiring"}]})
 
 
+def test_doctor_mentions_a_smarthost_that_was_never_used(server, render):
+    set_facts(server)
+    for login, is_mentioned in ({}, True), ({"login_age_s": 9}, False):
+        status = {**load("status"), "outbound": {"state": "untested", **login}}
+        assert ("setup outbound" in render("doctor", status)) == is_mentioned
+
+
 def test_meshd_cannot_make_up_a_fact(server, render):
     fact = {"code": "ntp_off", "steps": "EVIL", "needs_action": True}
     set_facts(server)

@@ -261,6 +261,24 @@ def test_a_suite_resets_relayhost(community, luz):
     check_until_gone(community, "outbound_stuck")
 
 
+def test_a_restored_home_lacks_relayhost_until_a_message_leaves(community, luz):
+    """A backup has no record of logins. The message must clear the warning without a new listing."""
+    relayhost = luz.sh("postconf relayhost").strip()
+    luz.sh(f"postconf -X relayhost; systemctl stop {INGRESS}")
+    luz.sh(f"rm -f /run/meshd-ingress/{NET}/*.json /var/lib/meshd-ingress/{NET}/*.json")
+    luz.sh(f"systemctl start {INGRESS}")
+    assert "login_age_s" not in community.check("luz")["outbound"]
+    check_for(community, "outbound_stuck/no_smarthost")
+    screen = luz.sh("meshctl doctor", check=False)
+    assert "smarthost setting" in screen and "no problems" not in screen
+    luz.sh(f"postconf -e '{relayhost}'; systemctl reload postfix")
+    send_by_postfix(community, luz, "restored")
+    wait_until(
+        "meshd sees the login", lambda: "login_age_s" in community.status("luz")["outbound"], SECONDS, 1
+    )
+    assert community.status("luz")["outbound"]["state"] != "broken"
+
+
 @pytest.mark.remedy("outbound_stuck")
 def test_wrong_password_leaves_mail_queued(community, luz):
     luz.sh("sed -i s/mesh:/mesh:x/ /etc/postfix/smarthost; systemctl reload postfix")

@@ -100,6 +100,9 @@ class TestPostfix(HomeSuite):
         write("/etc/postfix/senders", "@rosa.test [127.0.0.25]:925\n")
         mta.configure(sender_dependent_relayhost_maps="texthash:/etc/postfix/senders")
         assert "lacks_smarthost" not in mta.driver("list-home-queue", "rosa.test")
+        write("/etc/postfix/senders", "/@rosa.test$/ [127.0.0.25]:925\n")
+        mta.configure(sender_dependent_relayhost_maps="regexp:/etc/postfix/senders")
+        assert "lacks_smarthost" not in mta.driver("list-home-queue", "rosa.test")
         run("rm", f"{ETC}/smarthost-password")
 
     def test_driver_finds_recipients_in_all_address_classes(self, mta):
