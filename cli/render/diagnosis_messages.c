@@ -11,6 +11,10 @@ static const char dane_caveat[] =
         N_("Caution: this machine cannot validate DNSSEC for {domain}. If the domain uses DANE, the new MX "
            "record would disable it, so fix validation first.");
 
+/* Registrars often move an expired domain to their own name servers. */
+static const char expiry_hint[] =
+        N_("{if established}If {domain} used to work, first check that it has not expired or been parked.");
+
 static const char proxied_remedy[] =
         N_("In the DNS settings for {domain}, find the MX host with preference {preference} and switch its A "
            "and AAAA records from \"Proxied\" to \"DNS only\". If a website needs the proxy on that name, "
@@ -503,8 +507,8 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "pool_not_delegated",
                 .headline = N_("{pool} is not delegated"),
-                .text = N_("{parent} has no NS records for {pool} yet. Until it does, don't point an MX "
-                           "record at the pool, or mail will bounce."),
+                .text = N_("{parent} has no NS records for {pool}, so mail bounces if its MX record points "
+                           "to the pool. If the pool used to work, check that {parent} has not expired."),
                 .remedy = N_("Check that your friends have the same pool name in meshd.conf. Then run this "
                              "on a publisher:\n"
                              "  {remote}meshctl setup publisher"),
@@ -596,10 +600,11 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mx_absent",
-                .headline = N_("{domain} has no MX record yet"),
+                .headline = N_("{domain} has no MX record"),
                 .text = N_("Without an MX record, senders deliver to the address of {domain} itself. They "
                            "will stop doing so once you add one."),
                 .caveat = dane_caveat,
+                .impact = expiry_hint,
                 .remedy = N_("Add the following to the DNS zone for {domain}:\n"
                              "{records}Then check again:\n"
                              "  meshctl check"),
@@ -610,6 +615,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("The current record is MX {preference} {host}. You need another one for your "
                            "relays. Keep the old record for now, even if that host is unreachable."),
                 .caveat = dane_caveat,
+                .impact = expiry_hint,
                 .remedy = N_("Add the following to the DNS zone for {domain}:\n"
                              "{records}Then check again:\n"
                              "  meshctl check"),

@@ -193,6 +193,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	json_object_set_new(values, "if smarthost", json_boolean(field_object(view, "outbound") != NULL));
 	json_object_set_new(values, "if known_mta",
 	        json_boolean(field_equals(view, "mta", "postfix") || field_equals(view, "mta", "exim")));
+	json_object_set_new(values, "if established", json_boolean(field_equals(view, "setup_step", "")));
 	json_object_set_new(values, "if known_vpn", json_boolean(!has_external_vpn));
 	json_object_set_new(values, "if wireguard", json_boolean(field_equals(view, "vpn", "wireguard")));
 	json_object_set_new(values, "if external_vpn", json_boolean(has_external_vpn));

@@ -31,6 +31,7 @@
  *   known_vpn      `meshctl service` can start the VPN; external_vpn is the opposite
  *   shared_vpn     a friend may be able to cut our links: any VPN but the managed WireGuard
  *   wireguard      the managed VPN is WireGuard
+ *   established    the initial setup is over
  *   known_mta      the mail server is Postfix or Exim
  *   pins           {pins} is not empty; likewise spf
  *   smarthost      outbound mail is set up

@@ -183,7 +183,8 @@ static void print_affected_domains(FILE *out, const json_t *view, const json_t *
 		print_indented(out, indent,
 		        _("To see the records for all of them, run:\n"
 		          "  meshctl dns"));
-	if (!is_about_mx && needs_mx_change(json_array_get(affected, 0)))
+	if (!is_about_mx && !field_equals(diagnosis, "code", "domain_unregistered") &&
+	        needs_mx_change(json_array_get(affected, 0)))
 		print_indented(out, indent,
 		        _("Changing your MX record is the last step. This screen will show you how."));
 	json_decref(affected);
