@@ -18,15 +18,19 @@ static const unsigned char common_name[] = "ingress.invalid";
 
 static bool sign_certificate(X509 *certificate, EVP_PKEY *key)
 {
-	X509_NAME *name = X509_get_subject_name(certificate);
+	X509_NAME *name = X509_NAME_new();
+	bool is_signed = name != NULL && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+	                 ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
+	                 ASN1_TIME_set_string_X509(X509_getm_notBefore(certificate), valid_from) == 1 &&
+	                 ASN1_TIME_set_string_X509(X509_getm_notAfter(certificate), valid_until) == 1 &&
+	                 X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, common_name, -1, -1, 0) == 1 &&
+	                 X509_set_subject_name(certificate, name) == 1 &&
+	                 X509_set_issuer_name(certificate, name) == 1 &&
+	                 X509_set_pubkey(certificate, key) == 1 &&
+	                 X509_sign(certificate, key, EVP_sha256()) > 0;
 
-	return X509_set_version(certificate, X509_VERSION_3) == 1 &&
-	       ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
-	       ASN1_TIME_set_string_X509(X509_getm_notBefore(certificate), valid_from) == 1 &&
-	       ASN1_TIME_set_string_X509(X509_getm_notAfter(certificate), valid_until) == 1 &&
-	       X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, common_name, -1, -1, 0) == 1 &&
-	       X509_set_issuer_name(certificate, name) == 1 && X509_set_pubkey(certificate, key) == 1 &&
-	       X509_sign(certificate, key, EVP_sha256()) > 0;
+	X509_NAME_free(name);
+	return is_signed;
 }
 
 /* Writes a new key, its certificate and a NUL. The key comes first, as Postfix's chain files require. */

@@ -551,6 +551,14 @@ class TestRelay:
         relay.retry_now()
         assert_is_minimal_bounce(sender_mx.wait_for_message(), home.user)
 
+    def test_does_not_offer_requiretls(self, relay):
+        """Postfix 3.11 offers it after STARTTLS; `dev/platforms sid-relay` runs that version."""
+        with smtp.Session(**FROM_INTERNET) as session:
+            session.command("EHLO x.example")
+            session.start_tls()
+            offered = session.command("EHLO x.example")
+        assert "8BITMIME" in offered and "REQUIRETLS" not in offered
+
     def test_sends_no_success_notification(self, relay, home, sender_mx):
         """A sender can request one even though DSN is not offered."""
         assert "DSN" not in extensions()

@@ -8,8 +8,9 @@ run_check() {
 	set -- /var/spool
 	[ ! -e "$relay_queue" ] || set -- "$@" "$relay_queue"
 	[ ! -e "$var" ] || set -- "$@" "$var"
-	disks=$(df -Pm "$@") || return
+	disks=$(df -Pk "$@") || return
 	printf '%s\n' "$disks" |
-		awk -v least="$disk_free_min_mb" 'NR > 1 && $4 < least && !seen[$6]++ { print $6 }' |
+		awk -v least=$((disk_free_min_mb * 1024)) \
+			'NR > 1 && $4 < least && !seen[$6]++ { print $6 }' |
 		while read -r mount_point; do fact disk_full path "$mount_point"; done
 }
