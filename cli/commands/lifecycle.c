@@ -138,8 +138,8 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        "If that succeeds, remove this container and its volume.\n"),
 		        step);
 	else
-		print(_("%u. Undo the setup and uninstall meshd:\n"
-		        "  meshctl undo && meshctl service stop meshd && apt purge meshd\n"),
+		print(_("%u. Undo the setup, then uninstall meshd the way you installed it:\n"
+		        "  meshctl undo && meshctl service stop meshd\n"),
 		        step);
 	print_rollback(cli);
 }

@@ -594,8 +594,7 @@ const struct message_template warning_templates[] = {
                              "It also stops signing zone updates if its clock is off by more than a week, or "
                              "if the parent zone has not responded since meshd started."),
                 .remedy = N_("Check the clock and the resolver in /etc/resolv.conf. To restore the root "
-                             "trust anchor, run:\n"
-                             "  apt install --reinstall dns-root-data"),
+                             "trust anchor, reinstall its package (dns-root-data on Debian)."),
         },
         {
                 .code = "ns_faulty",

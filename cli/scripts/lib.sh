@@ -86,6 +86,15 @@ ask_to_run() {
 	[ $# = 0 ] || printf '  %s\n' "$1"
 }
 
+# install_command PACKAGE: prints the command that installs a Debian package, or a shell comment without apt.
+install_command() {
+	if apt-get --version >/dev/null 2>&1; then
+		echo "apt install $1"
+	else
+		translate "# Install %s, or its equivalent, with your package manager." "$1"
+	fi
+}
+
 # explain REASON: translates a failure reason from a meshd job into a message for the operator.
 explain() {
 	LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" explain -- "$1"

@@ -20,7 +20,7 @@ fail() {
 	exit 1
 }
 
-command -v jq >/dev/null || fail "jq is not installed. Run: apt install jq"
+command -v jq >/dev/null || fail "jq is missing. Install the jq package"
 
 # read_request: reads standard input into $request without starting a process.
 read_request() {

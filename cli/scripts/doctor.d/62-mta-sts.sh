@@ -275,7 +275,7 @@ check_domain_with_policy() {
 	if ! command -v curl >/dev/null; then
 		not_run "The MTA-STS policy for %s was not checked because curl is missing. To install it, \
 			run:
-			  apt install curl" "$domain"
+			  %s" "$domain" "$(install_command curl)"
 		return
 	fi
 	policy=$(fetch_policy) && [ "$(policy_field version)" = stsv1 ] && sts_mode=$(policy_field mode)

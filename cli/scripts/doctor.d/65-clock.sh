@@ -10,7 +10,7 @@ run_check() {
 	case $answer in
 	*:yes) ;;
 	yes:no) fact ntp_off steps "timedatectl set-ntp true" ;;
-	no:no) fact ntp_off steps "apt install systemd-timesyncd" ;;
+	no:no) fact ntp_off steps "$(install_command systemd-timesyncd)" ;;
 	*)
 		# timedatectl needs D-Bus, which minimal systems lack. Don't report that in every `status`.
 		[ -e /run/systemd/timesync/synchronized ] || [ "$depth" = quick ] ||

@@ -271,8 +271,8 @@ configure_powerdns() {
 		choose_addresses "$powerdns_file"
 	case $(powerdns_setting 'launch+*' | tr -d '\n ') in
 	'') die "PowerDNS has no backend. To install one, run:
-		  apt install pdns-backend-bind
-		Then run setup again." ;;
+		  %s
+		Then run setup again." "$(install_command pdns-backend-bind)" ;;
 	bind) configure_powerdns_files ;;
 	*) configure_powerdns_database ;;
 	esac
@@ -420,8 +420,8 @@ require_public_address
 [ "$publish" = yes ] || require_outgoing_port_25
 name_server=$(find_name_server)
 [ -n "$name_server" ] || die "No name server is installed. To install one, run:
-	  apt install nsd
-	Then run setup again."
+	  %s
+	Then run setup again." "$(install_command nsd)"
 
 needs_restart=no
 addresses= # listening addresses, one per line; empty keeps the name server's own setting

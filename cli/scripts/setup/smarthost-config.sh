@@ -102,7 +102,7 @@ print_postfix() {
 		;;
 	esac
 	begin_commands
-	has_sasl_plain || echo "  apt install libsasl2-modules"
+	has_sasl_plain || echo "  $(install_command libsasl2-modules)"
 	cat <<END
   [ -e $file ] || (umask 077; postconf $changed >$file.undo)
   (umask 077; echo '$HOST_ADDRESS mesh:$password' >$file)
