@@ -71,6 +71,11 @@ const struct message_template fact_templates[] = {
                 .text = N_("The firewall appears to block {ports}."),
         },
         {
+                .code = "firewall_blocks",
+                .detail = "yunohost",
+                .text = N_("The firewall appears to block {ports}."),
+        },
+        {
                 .code = "tinc_address_stale",
                 .headline = N_("tinc has your old address"),
                 .text = N_("tinc lists this server's address as {address}, but it is now {public_address}."),

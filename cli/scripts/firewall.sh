@@ -44,6 +44,8 @@ is_accepted() {
 front_end_of() {
 	if [ "${1#ip* }" = "filter INPUT" ] && ufw status 2>/dev/null | grep -q '^Status: active'; then
 		echo ufw
+	elif [ "$1" = "inet filter input" ] && is_yunohost; then
+		echo yunohost
 	elif firewall-cmd --state >/dev/null 2>&1; then
 		echo firewalld
 	elif [ "${1#ip* }" = "filter INPUT" ]; then
@@ -58,6 +60,7 @@ allow_command() {
 	case $front_end in
 	ufw) echo "ufw allow $3/$2" ;;
 	firewalld) echo "firewall-cmd --permanent --add-port=$3/$2; firewall-cmd --reload" ;;
+	yunohost) echo "yunohost firewall open $3 -p $2 meshd" ;;
 	iptables)
 		rule="-I INPUT -p $2 --dport $3 -j ACCEPT"
 		echo "iptables $rule; ip6tables $rule"
@@ -67,7 +70,7 @@ allow_command() {
 }
 
 # is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block the port. If so, sets
-# $firewall_fix to the commands that open it and $front_end to ufw, firewalld, iptables or nftables.
+# $firewall_fix to the commands that open it and $front_end to the result of front_end_of.
 is_blocked() {
 	firewall_fix=''
 	for chain in $(dropping_chains); do

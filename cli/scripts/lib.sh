@@ -28,6 +28,11 @@ has_systemd() {
 	[ -d /run/systemd/system ]
 }
 
+# is_yunohost: succeeds if YunoHost generates this machine's firewall rules and Postfix configuration.
+is_yunohost() {
+	command -v yunohost >/dev/null
+}
+
 # --- Messages ---
 #
 # A message is an English printf format plus arguments. dev/translations extracts it from calls to any

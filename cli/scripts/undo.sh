@@ -90,7 +90,10 @@ END
 
 # print_smarthost_removal: explains how to remove the smarthost. Covers all servers if none is detected.
 print_smarthost_removal() {
-	if grep -qs '^relayhost.*:925' "$postfix_config_dir/main.cf"; then
+	if is_yunohost && [ ! -e "$postfix_config_dir/smarthost" ]; then
+		info "To remove it from %s, run:" YunoHost
+		echo "  yunohost settings set email.smtp --args smtp_relay_enabled=0"
+	elif grep -qs '^relayhost.*:925' "$postfix_config_dir/main.cf"; then
 		print_postfix_removal
 	elif grep -qs '^dc_smarthost.*:925' "$exim_config_dir/update-exim4.conf.conf"; then
 		print_exim_removal
@@ -100,6 +103,7 @@ print_smarthost_removal() {
 		cat <<END
   OpenSMTPD          smtpd.conf: "table mesh ...", "host smtp+tls://mesh@... no-verify"
   mox                domains.conf: Routes; mox.conf: "mesh:", "local:"
+  Stalwart           169.254.25.25:925
   docker-mailserver  mailserver.env: DEFAULT_RELAY_HOST, RELAY_USER, RELAY_PASSWORD
   Mailu              mailu.env: RELAYHOST, RELAYUSER, RELAYPASSWORD
   mailcow            data/conf/postfix/extra.cf: relayhost, smtp_sasl_password_maps

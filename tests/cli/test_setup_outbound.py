@@ -109,8 +109,7 @@ def test_keeps_configured_exits_and_adds_new_ones_only_on_request(setup):
     [
         (["ana", "paz"], {}, "On paz, run:\n  meshctl setup exit"),
         (["--server", "sendmail"], {}, "must be one of: Postfix"),
-        (["--server", "stalwart"], {}, "not supported for Stalwart"),
-        (["--server", "maddy"], {}, "or for maddy"),
+        (["--server", "maddy"], {}, "maddy cannot send"),
         ([], {"domains": ""}, "Add your domain first"),
         ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
     ],
@@ -304,3 +303,8 @@ def test_undo_of_all_parts_closes_the_port_too(setup):
     setup.run()
     assert "This closes port 925" in setup.run(script="undo.sh")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
+
+
+def test_stalwart_gets_an_address_outside_loopback_and_a_warning(setup):
+    output = setup.run("--server", "stalwart")
+    assert "address 169.254.25.25, port 925" in output and "35 unknown recipients" in output

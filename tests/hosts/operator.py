@@ -25,7 +25,10 @@ GRACE_SECONDS = 25  # findings that clear within this time are ignored
 _EXPECTED = {"mx_absent", "mx_elsewhere", "mx_addresses_wrong/missing"}
 _TOLERATED = {"single_name_server"}
 
-_PROGRAMS = "meshctl|postconf|postfix|systemctl|ufw|iptables|nft|firewall-cmd|sysctl|apt|sendmail|ip"
+_PROGRAMS = (
+    "meshctl|postconf|postfix|systemctl|ufw|iptables|nft|firewall-cmd|sysctl|apt|sendmail|ip"
+    "|yunohost|install"
+)
 _COMMAND = re.compile(rf"^ +((?:{_PROGRAMS}) .*?)(?:    .*)?$")
 _PLACEHOLDERS = {"KEY_FILE": servers.KEY, "CHAIN_FILE": servers.CHAIN, "DOMAIN": DOMAIN}
 _MOVES_SERVER = re.compile(r"postconf|postfix|systemctl restart postfix|meshctl config set certificate /")

@@ -16,7 +16,8 @@ MACHINES = (
     "docker_without_proxy,tunnel_for_all_traffic",
     # These need remedies.
     "debian_postfix,only_127_on_lo,backup_mx_for_third_party,cloudflare,certificate_goes_missing",
-    "yunohost,floating_address,only_127_on_lo_in_nftables",
+    "yunohost",
+    "upgrade_restores_port_25,floating_address,only_127_on_lo_in_nftables",
     "stalwart,certificate_does_not_match,resolver_dies",
     "mailcow,carrier_grade_nat,front_outlives_postfix,firewall_reload_flushes_nat",
     "published_without_an_address,ufw",

@@ -11,10 +11,12 @@ import hashlib
 import re
 import typing
 
+from tests.e2e import outbound_setup
 from tests.e2e.homes import add_policyd_spf
 from tests.hosts import docker, servers
 from tests.hosts.host import DOMAIN, FRIENDS_DOMAIN
 from tests.support import smtp
+from tests.support.build import SOURCE
 from tests.support.machine import Machine
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -145,9 +147,24 @@ def debian_postfix(host):
     host.run_postfix()
 
 
-@trait(provides="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
+@trait(provides="server postfix firewall", excludes="no_relay", cause="yunohost firewall open 2525")
 def yunohost(host):
-    """A forced `regen-conf` restores YunoHost's files, moving Postfix back to port 25."""
+    """Generates the firewall and Postfix's files, so only changes made with its own commands last."""
+    host.run_postfix()
+    host.machine.write("/usr/local/bin/yunohost", (SOURCE / "tests/hosts/yunohost.sh").read_text(), 0o755)
+    host.machine.write("/etc/yunohost/udp", "53\n")
+    host.sh("touch /etc/yunohost/settings; yunohost firewall open 25 -p tcp postfix")
+    yield
+    host.world.run("ana", "meshctl setup exit")
+    assert "postconf" not in outbound_setup.set_up(host.world, "luz")
+    host.sh("yunohost firewall open 443 -p tcp app; yunohost tools regen-conf postfix --force")
+    assert host.sh("postconf -h relayhost") == "[127.0.0.25]:925\n"
+    assert host.is_open("127.0.0.1", 26, host.machine) and "2525" in host.sh("nft list table inet filter")
+
+
+@trait(provides="server postfix", excludes="no_relay", cause="port 25", finding="relay_mta_down")
+def upgrade_restores_port_25(host):
+    """A suite's upgrade restores its configuration files, moving Postfix back to port 25."""
     host.run_postfix()
     yield
     host.sh(

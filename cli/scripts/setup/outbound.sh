@@ -316,7 +316,7 @@ advise_null_sender() {
 [ "$check" = no ] || shift
 this_command="$meshctl setup outbound${1:+ $*}"
 if [ "${1:-}" = --server ]; then
-	chosen_server=$(echo "$SMARTHOST_SERVERS $UNSUPPORTED_SERVERS" | tr ' ' '\n' |
+	chosen_server=$(echo "$SMARTHOST_SERVERS maddy" | tr ' ' '\n' |
 		grep -iFx -e "$2") ||
 		die "--server must be one of: %s" "$SMARTHOST_SERVERS"
 	shift 2

@@ -120,6 +120,20 @@ print_postfix_rollback() {
 	echo "  systemctl restart postfix"
 }
 
+# print_yunohost_change PORT: after a change with postconf, YunoHost would stop updating Postfix's files.
+print_yunohost_change() {
+	hook=/etc/yunohost/hooks.d/conf_regen/20-postfix_meshd
+	info "YunoHost will regenerate Postfix's files, which discards any manual edits."
+	ask_to_run
+	if [ "$1" = 25 ]; then
+		echo "  rm -f $hook"
+	else
+		echo "  install -D $share/setup/yunohost-hook.sh $hook"
+		[ "$1" = 26 ] || echo "  sed -i 's/^port=26/port=$1/' $hook"
+	fi
+	echo "  yunohost tools regen-conf postfix --force"
+}
+
 # --- Other servers ---
 
 # print_exim_change PORT: Exim freezes a message if the best MX resolves to its own address. "self = send"
@@ -176,6 +190,10 @@ print_listener() {
 
 # print_moves FROM TO MOVES: prints the instructions for these moves.
 print_moves() {
+	if [ "$server" = Postfix ] && is_yunohost; then
+		print_yunohost_change "$2"
+		return
+	fi
 	case $server/$2 in
 	Postfix/25) print_postfix_rollback "$3" ;;
 	Postfix/*) print_postfix_change "$3" ;;

@@ -9,8 +9,8 @@
 # print_smarthost_removal (undo.sh).
 : || . "$share/variables.sh" # for shellcheck
 
-SMARTHOST_SERVERS='Postfix Exim OpenSMTPD mox docker-mailserver mailcow Mailu container other'
-UNSUPPORTED_SERVERS='Stalwart maddy'
+SMARTHOST_SERVERS="Postfix Exim OpenSMTPD mox Stalwart YunoHost \
+docker-mailserver mailcow Mailu container other"
 # Exim freezes mail routed to one of its own interface addresses, such as 127.0.0.1.
 HOST_ADDRESS=127.0.0.25
 CONTAINER_ADDRESS=169.254.25.25
@@ -36,16 +36,10 @@ find_sending_server() {
 	'?/exim') server=Exim ;;
 	'?/postfix') ! has_system_postfix || server=Postfix ;;
 	esac
-	if has_word "$UNSUPPORTED_SERVERS" "$server"; then
-		print_unsupported >&2
-		die "Nothing was changed."
-	fi
+	[ "$server" != maddy ] ||
+		die "maddy cannot send through an exit, because it can't skip the certificate check."
+	[ "$server" != Postfix ] || [ -n "$chosen_server" ] || ! is_yunohost || server=YunoHost
 	has_word "$SMARTHOST_SERVERS" "$server" || server=other
-}
-
-print_unsupported() {
-	info "Sending through an exit is not supported for Stalwart, which bounces mail for a
-		loopback smarthost, or for maddy, which can't skip the certificate check."
 }
 
 # --- Servers on this machine ---
@@ -115,6 +109,12 @@ END
 	if in_image || [ -n "$transport_maps" ]; then
 		info "Entries in transport_maps override this. Remove any that send mail to the Internet."
 	fi
+}
+
+print_yunohost() {
+	begin_commands
+	echo "  yunohost settings set email.smtp --args 'smtp_relay_enabled=1&smtp_relay_host=$HOST_ADDRESS&\
+smtp_relay_port=925&smtp_relay_user=mesh&smtp_relay_password=$password'"
 }
 
 # Debian's smarthost transport ignores the DKIM macros, so copy the DKIM options from remote_smtp.
@@ -236,6 +236,14 @@ print_other() {
 		  AUTH PLAIN, user mesh, password %s" "$1" "$password"
 }
 
+# Stalwart refuses a smarthost on loopback, so it needs the containers' address even on the host.
+print_stalwart() {
+	print_other $CONTAINER_ADDRESS
+	info "These settings have not been tested with Stalwart. Note that it bans an address
+		after 35 unknown recipients in a day, which mail queued during an outage can trigger.
+		To prevent that, list your recipients in %s." "$etc/recipients"
+}
+
 # --- Servers in containers ---
 
 print_docker_mailserver() {
@@ -302,16 +310,17 @@ print_smarthost_lines() {
 	Exim) print_exim ;;
 	OpenSMTPD) print_opensmtpd ;;
 	mox) print_mox ;;
+	Stalwart) print_stalwart ;;
+	YunoHost) print_yunohost ;;
 	docker-mailserver) print_docker_mailserver ;;
 	mailcow) print_mailcow ;;
 	Mailu) print_mailu ;;
 	container) print_other $CONTAINER_ADDRESS ;;
 	*) print_other $HOST_ADDRESS ;;
 	esac
-	[ "$server" = Postfix ] ||
+	has_word 'Postfix YunoHost' "$server" ||
 		info "Remove any settings for an earlier smarthost, including per-sender ones."
 	case $server in container | other)
-		print_unsupported
 		info "You can get instructions for a specific server with:
 			  meshctl setup outbound --server NAME
 			NAME is one of: %s" "${SMARTHOST_SERVERS% other}"
