@@ -38,6 +38,7 @@ def pytest_addoption(parser):
     )
     group.addoption("--deb", help="the package that tests/package installs")
     group.addoption("--image", help="image archive from dev/image, for tests/package")
+    group.addoption("--old-image", help="image archive of version 2.0, for tests/package")
     group.addoption(
         "--debian", action="append", default=[], help="root directory of a Debian system for tests/package"
     )

@@ -1,12 +1,33 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Turns the new system into the image. Runs inside it after the packages are installed.
+# customize.sh DEB: turns a Debian base image into ours. This is a single step of the Dockerfile, so that no
+# layer contains the keys that packages generate.
 set -eu
+
+# These users own files in the volume, so their IDs must never change: add new users at the end. The range is
+# one that distributions do not assign.
+id=60900
+for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd meshd-keys meshd-tinc \
+	meshd-bounce; do
+	id=$((id + 1))
+	echo "$name:*:$id:" >>/etc/group
+	echo "$name:*:$id:$id::/nonexistent:/usr/sbin/nologin" >>/etc/passwd
+done
+
+# The slim image excludes all manuals and translations.
+printf 'path-include=/usr/share/%s\n' 'doc/meshd/*' '*/mesh*' >/etc/dpkg/dpkg.cfg.d/meshd
+echo 'postfix postfix/main_mailer_type select No configuration' | debconf-set-selections
+apt-get update
+DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends install "$1" runit \
+	systemd-standalone-sysusers postfix postfix-lmdb nsd nftables tinc wireguard-tools wireguard-go \
+	iputils-ping lego ca-certificates curl procps mawk mandoc less nano
+apt-get clean
+rm -r "$1" /var/lib/apt/lists/*
+
 cd /usr/lib/meshd-image
-chown -R root:root .
 chmod 755 . ./*
-rm customize.sh users.sh
+rm customize.sh
 ln -s "$PWD/systemctl" "$PWD/journalctl" /usr/bin
 printf '#!/bin/sh\nexec mman "$@"\n' >/usr/bin/man # mandoc's behavior depends on argv[0]
 chmod 755 /usr/bin/man
@@ -25,7 +46,7 @@ END
 # Remove generated keys and files specific to the build host.
 rm -f /etc/nsd/nsd_*.key /etc/nsd/nsd_*.pem /etc/ssl/*/ssl-cert-snakeoil.*
 find /etc/ssl/certs -xtype l -delete
-rm -rf /etc/postfix /etc/mailname /etc/hostname /etc/resolv.conf /var/cache/debconf/*
+rm -rf /etc/postfix /etc/mailname /var/cache/debconf/*
 
 # All persistent data lives in one volume. init unpacks these directories into it.
 mkdir -p /data/enabled /data/log

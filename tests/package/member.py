@@ -181,7 +181,7 @@ class Member(System):
 
 
 class ImageMember(Member):
-    """A Member with `engine` (podman or docker) installed and the image archive in /root."""
+    """A Member with `engine` (podman or docker) installed and the image loaded, as if built in /root."""
 
     server = "Postfix"  # the answer when setup asks which mail server is used
 
@@ -189,7 +189,8 @@ class ImageMember(Member):
         super().__init__(world, name, number, root)
         self.engine = engine
         self.answers |= {"Which one do you use?": self.server, "Paths to your mail server": "none"}
-        shutil.copy(image, self.path("/root"))
+        self._image = image
+        shutil.copy(SOURCE / "compose.yaml", self.path("/root"))
 
     def log_in(self):
         self.wait_until_booted()
@@ -204,7 +205,12 @@ class ImageMember(Member):
             self.write("/etc/docker/daemon.json", '{"storage-driver": "vfs"}')
             self.write("/root/compose.override.yaml", f"services: {{correomesh: {{volumes: ['{anchor}']}}}}")
             self.install_packages("'^docker(.io|-cli|-compose)$' nftables")
+        self.load_image(self._image)
         super().log_in()
+
+    def load_image(self, archive):
+        shutil.copy(archive, self.path("/root/image.tar"))
+        self.sh(f"{self.engine} load -i /root/image.tar && rm /root/image.tar")
 
     def install_packages(self, packages):
         self.sh(f"apt-get -qq -y --no-install-recommends install {packages}")

@@ -5,6 +5,8 @@ eva runs the image and is the only relay for paz, who runs the package behind NA
 the options and covers podman.
 """
 
+import contextlib
+import json
 import re
 import shutil
 import tarfile
@@ -12,12 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in
+from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in, step
 from tests.support import dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
-from tests.support.world import POOL, World, mailbox_messages
+from tests.support.world import POOL, PUBLIC_NETWORK, World, mailbox_messages
 
 pytestmark = pytest.mark.package
 
@@ -36,10 +38,12 @@ def image(pytestconfig):
 
 def test_the_image_has_no_key(image):
     key = re.compile(rb"^-----BEGIN [A-Z ]*PRIVATE KEY-----$", re.M)
-    with tarfile.open(image) as archive, tarfile.open(fileobj=archive.extractfile("layer.tar")) as layer:
-        files = {entry.name: layer.extractfile(entry).read() for entry in layer if entry.isfile()}
-    texts = [name for name in files if not files[name].startswith(b"\x7fELF")]  # GnuTLS has test vectors
-    assert texts and not [name for name in texts if key.search(files[name])]
+    with tarfile.open(image) as archive:
+        (manifest,) = json.load(archive.extractfile("manifest.json"))
+        layers = [tarfile.open(fileobj=archive.extractfile(name)) for name in manifest["Layers"]]
+        files = [(each.name, tar.extractfile(each).read()) for tar in layers for each in tar if each.isfile()]
+    texts = [(name, data) for name, data in files if not data.startswith(b"\x7fELF")]  # GnuTLS has test keys
+    assert texts and not [name for name, data in texts if key.search(data)]
 
 
 def wait_until_healthy(member):
@@ -163,7 +167,7 @@ class InFront:
         laptop = ImageMember(world, "laptop", 13, pytestconfig.getoption("--debian")[-1], image, "podman")
         laptop.log_in()
         laptop.install_packages("nftables")  # podman 5 needs it for bridge networks
-        laptop.type("podman load -i correomesh-*.tar; install -d -o 4242 /srv/desk; cd /srv/desk")
+        laptop.type("install -d -o 4242 /srv/desk; cd /srv/desk")
         paz.sh("meshctl backup /var/tmp/paz.tar")
         shutil.copy(paz.path("/var/tmp/paz.tar"), laptop.path("/srv/desk/luz.tar"))
         world.router.run("ip", "link", "set", "wan", "down")
@@ -240,3 +244,44 @@ class TestContainer(InFront):
         assert "docker-proxy" not in eva.type("meshctl check")
         eva.sh("iptables -t nat -F")
         eva.type_until("meshctl check", "docker-proxy")
+
+
+@pytest.mark.sandbox(seconds=300)
+def test_takes_over_a_volume_from_2_0(pytestconfig, image):
+    """eva's relay is upgraded under podman while it has mail queued for paz."""
+    world, root = World(), pytestconfig.getoption("--debian")[-1]
+    dnssec.sign_world(world)
+    (_, run_container), _ = step("## Start with", "doc/how-to/container.md")
+    init = f"meshctl init --yes --vpn tinc --test-networks {PUBLIC_NETWORK}"
+    list_ids = "grep -h ':609..:' /etc/passwd /etc/group | cut -d : -f 1,3"
+    with contextlib.ExitStack() as cleanup:
+        eva = ImageMember(world, "eva", 11, root, pytestconfig.getoption("--old-image"), "podman")
+        cleanup.callback(eva.shut_down)
+        paz = Member(world, "paz", 12, root)
+        cleanup.callback(paz.shut_down)
+        eva.log_in()
+        paz.log_in()
+        eva.sh(f"systemctl stop postfix; {run_container}")
+        wait_until("it has started", lambda: "meshctl init" in eva.sh("podman logs correomesh"))
+        assert " 2.0" in eva.sh_in_meshd_env("meshctl --version")
+        eva.sh_in_meshd_env(f"{init} && meshctl setup relay --yes")
+        paz.sh(f"apt-get -y install /root/meshd_*.deb && {init}")
+        for one, other in ((eva, paz), (paz, eva)):
+            one.sh_in_meshd_env(
+                f"meshctl friend add --allow '{other.sh_in_meshd_env('meshctl key').strip()}'"
+            )
+        label = json.loads(paz.sh("meshctl --json status"))["mx_label"]
+        world.set_zone(paz.domain, f"@ MX 5 {label}\n{label} A {eva.public}")
+        paz.sh(f"meshctl domain add {paz.domain}")
+        world.mail.deliver("marta@paz.example")
+        paz.sh("systemctl stop postfix")
+        queued = world.mail.send("marta@paz.example")
+        wait_until("it is queued", lambda: "marta@paz.example" in eva.relay_queue(), SECONDS)
+        ids = eva.sh_in_meshd_env(list_ids)
+
+        eva.load_image(image)
+        eva.sh(f"podman stop correomesh && podman rm correomesh && {run_container}")
+        assert "trixie" in eva.sh_in_meshd_env("cat /etc/os-release") and eva.sh_in_meshd_env(list_ids) == ids
+        paz.sh("systemctl start postfix")
+        world.mail.wait(queued + world.mail.send("marta@paz.example"), SECONDS)
+        wait_until("podman reports it healthy", lambda: eva.sh("podman healthcheck run correomesh; :") == "")

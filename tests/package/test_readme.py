@@ -41,7 +41,6 @@ COMMANDS_MAX = 7  # distinct commands, excluding the mail server changes that se
 SEND_INTERVAL_SECONDS = 10
 SUCCESS = {  # command prefix: expected output on success
     "apt install": "Setting up",
-    "podman load": "Loaded image",
     "podman exec": "correomesh#",
     "meshctl init": "is set up as",
     "meshctl friend add": "is now your friend",
