@@ -266,5 +266,5 @@ def run(options):
     yield figure("Idle traffic per member", "idle_bytes_per_second", "B/s", at_most=250)
     own, jobs = map(report.number, (ours.own_cpu_percent, ours.idle_cpu_percent - ours.own_cpu_percent))
     parts = f"% of one core: meshd {own}; jobs {jobs}"
-    yield against_serf("Idle CPU per member", "idle_cpu_percent", "%", profile=parts)
+    yield against_serf("Idle CPU per member", "idle_cpu_percent", "%", profile=parts, varies_by_machine=True)
     yield against_serf("Memory per member", "memory_mib", "MiB")

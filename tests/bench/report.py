@@ -21,6 +21,7 @@ class Figure(NamedTuple):
     key: str = ""  # set only for figures in page.COMPARISON
     sides: dict = None  # for the plot: each compared program's value
     is_timed: bool = False  # wall-clock time, meaningless on a busy machine
+    varies_by_machine: bool = False  # a ratio whose two sides scale differently with the hardware
     is_void: bool = False  # discarded because the machine was busy
 
     @property
@@ -68,7 +69,9 @@ def problems(figures, recorded):
     for each in figures:
         if each.is_missed and (math.isinf(each.value) or each.at_most == 0):
             yield f"error: {each.name}: {each.measured}"
-        elif each.value > REGRESSION_FACTOR * baseline.get(each.name, math.inf):
+        elif not each.varies_by_machine and each.value > REGRESSION_FACTOR * baseline.get(
+            each.name, math.inf
+        ):
             yield f"regression: {each.name}: {each.measured}, was {number(baseline[each.name])}{RATIO}"
 
 

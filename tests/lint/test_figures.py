@@ -47,5 +47,6 @@ def test_only_errors_and_clear_regressions_fail_the_benchmark():
     assert problems(ratio, 0.5) == problems(ratio, 1.7) == problems(latency, 500) == problems(kills, 0) == []
     assert "missed" in report.row(ratio)
     assert problems(ratio, 1.9) == ["regression: CPU: 1.9×, was 1.2×"]
+    assert problems(ratio._replace(varies_by_machine=True), 1.9) == []
     assert problems(latency, math.inf) == ["error: latency: never"]
     assert problems(kills, 2) == ["error: OOM kills: 2 processes"]
