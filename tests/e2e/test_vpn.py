@@ -297,3 +297,13 @@ class TestWireGuard(Scenario):
         ana.sh("rm /usr/local/bin/date")
         luz.sh(f"systemctl start {self.unit}")
         wait_until_linked(community, "ana", "luz")
+
+    def test_wg_quick_loads_local_rules_although_nft_cannot_read_them(self, community):
+        """As under Ubuntu's AppArmor profile."""
+        heir = community["heir"]
+        blind_nft = "unshare --mount sh -c 'mount -t tmpfs none /etc/wireguard; cd /; /usr/sbin/nft $0 $1'"
+        heir.write("/usr/local/confined/nft", f'#!/bin/sh\nexec {blind_nft} "$@"\n', 0o755)
+        heir.sh(f"echo 'tcp dport 4242 accept' >>{self.directory}/firewall-local.nft")
+        hook = re.search(r"^PreUp = (.*)", heir.read(f"/etc/wireguard/{NET}.conf"), re.M)[1]
+        heir.run("bash", "-ec", f"PATH=/usr/local/confined:$PATH; {hook}")
+        assert "dport 4242" in heir.sh(f"nft list table inet meshd_{NET}")

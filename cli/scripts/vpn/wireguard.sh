@@ -40,6 +40,14 @@ write_conf() (
 	replace_file "$conf.new" "$conf"
 )
 
+# firewall_command: prints a bash command that loads the firewall. Ubuntu's AppArmor profile lets wg-quick
+# read our files, but not the nft that it starts, so bash expands the include and pipes the rules to nft.
+firewall_command() {
+	# shellcheck disable=SC2016 # wg-quick expands them
+	echo "cd $vpn_directory &&" 'rules=$(<firewall.nft) && own=$(<firewall-local.nft) &&' \
+		'nft -f <(echo "${rules/include \"*.nft\"/"$own"}")'
+}
+
 # Use tinc's port, 655, so that one firewall rule covers both VPNs and 51820 stays free for the operator. The
 # MTU is the IPv6 minimum, to fit any uplink.
 create() (
@@ -53,7 +61,7 @@ create() (
 		ListenPort = 655
 		MTU = 1280
 		Table = off
-		PreUp = nft -f $vpn_directory/firewall.nft
+		PreUp = $(firewall_command)
 		PostUp = $(address_command %i)
 		PostDown = nft delete table inet $firewall_table || :
 	END
