@@ -441,7 +441,7 @@ def corrected_delegation(advice):
 
 
 def test_setup_reports_each_delegation_mistake(c):
-    host = c.delegation["ana"].split()[2]
+    host = c.delegation["ana"].split()[0]
     servers = (host.rstrip("."), f"NAME.{POOL}.", host, "ns.example.")
     mistakes = "".join(f"{POOL}. NS {server}\n" for server in servers) + f"{host} A 203.0.113.99\n"
     c.set_zone(POOL_PARENT, mistakes + c.delegation["rosa"])
@@ -473,7 +473,7 @@ def test_one_server_may_hold_the_pool_and_its_parent(c):
     wait_until("setup detects the parent", lambda: "hides the delegation" in setup_publisher(paz), interval=2)
 
     serve_parent(paz.public)
-    hosts = sorted(c.delegation[name].split()[2] for name in ("paz", "luz"))
+    hosts = sorted(c.delegation[name].split()[0] for name in ("paz", "luz"))
     for name in ("paz", "ana"):
         c[name].sh("meshctl check")
         wait_until(f"{name} has both NS records", lambda m: c.dig(POOL, "NS", m.public) == hosts, c[name])

@@ -213,7 +213,9 @@ def direct(community, server):
 
 @pytest.fixture(scope="module")
 def through_exit(community, server, direct):
-    helo_records = outbound_setup.spf_records(outbound_setup.set_up(community, "luz"))
+    outbound_setup.set_up(community, "luz")
+    records = community.query("luz", "dns")["dns_records"]
+    helo_records = [each["line"] for each in records if (each["type"], each["state"]) == ("TXT", "missing")]
     community.add_records("luz.example", *helo_records)
     community.registrar.sh("systemctl restart unbound")
     community["luz"].sh("iptables -A OUTPUT -o wan -p tcp --dport 25 -j REJECT")
