@@ -334,8 +334,16 @@ def test_exit_no_longer_offered(community, luz):
 
 def test_an_exit_that_does_not_answer(community):
     community["vps"].sh(f"systemctl stop {RELAY}")
-    remedy = check_for(community, "exit_fails/probe")["remedy"]
-    community.run("vps", "; ".join(dict(steps_in(remedy))["On vps, run:"]))
+    community.check("luz")
+    remedy = community.wait_for_finding("luz", "relay_fails")["remedy"]
+    status = community.check("luz")
+    assert status["outbound"]["state"] == "broken"
+    assert "exit_fails" not in [each["code"] for each in status["warnings"]]  # the same fault
+    assert "service restart relay" in community.run("vps", dict(steps_in(remedy))["On vps, run:"][0])
+    community.run("vps", "meshctl service restart relay")
+    wait_until(
+        "the relay works again", lambda: community.check("luz")["state"] != "failing", SECONDS, interval=2
+    )
     check_until_gone(community, "exit_fails")
 
 
