@@ -3,7 +3,6 @@
 
 import pytest
 
-from tests.e2e.one_fault import OneFault
 from tests.e2e.operator import Operator
 
 
@@ -11,15 +10,3 @@ from tests.e2e.operator import Operator
 def operator(request, community):
     """An Operator that expects the finding codes in the test's `remedy` marker."""
     return Operator(community, request.node.get_closest_marker("remedy").args)
-
-
-@pytest.fixture
-def one_fault(request, monkeypatch):
-    """Applies the rule in one_fault.py, if the test has a `remedy` marker."""
-    marker = request.node.get_closest_marker("remedy")
-    if not marker:
-        return None
-    community = request.getfixturevalue("community")
-    rule = OneFault(community, marker.args)
-    monkeypatch.setattr(community, "on_findings", rule.on_findings)
-    return rule

@@ -21,7 +21,7 @@ from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, provider_hostname
 
-pytestmark = [pytest.mark.usefixtures("one_fault"), pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 LUZ = "luz.example"
 MARTA = f"marta@{LUZ}"

@@ -8,6 +8,7 @@ separate community so that modules can run in parallel.
 import pytest
 
 from tests.e2e import scenario
+from tests.e2e.one_fault import OneFault
 from tests.e2e.scenario import LUZ
 from tests.support.community import Community
 
@@ -30,5 +31,12 @@ def community(build):
 
 
 @pytest.fixture(autouse=True)
-def one_fault(one_fault):
-    return one_fault
+def one_fault(request, monkeypatch):
+    """Applies the rule in one_fault.py, if the test has a `remedy` marker."""
+    marker = request.node.get_closest_marker("remedy")
+    if not marker:
+        return None
+    community = request.getfixturevalue("community")
+    rule = OneFault(community, marker.args)
+    monkeypatch.setattr(community, "on_findings", rule.on_findings)
+    return rule
