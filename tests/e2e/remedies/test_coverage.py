@@ -23,7 +23,8 @@ def find_tests(holder):
 @pytest.fixture(scope="module")
 def tested():
     codes = {each.finding.partition("/")[0] for each in TRAITS.values() if each.finding}
-    for path in [*SOURCE.glob("tests/e2e/**/test_*.py"), *SOURCE.glob("tests/systemd/test_*.py")]:
+    suites = ("adversarial", "e2e", "systemd")
+    for path in [path for suite in suites for path in SOURCE.glob(f"tests/{suite}/**/test_*.py")]:
         module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
         for test in find_tests(module):
             for marker in getattr(test, "pytestmark", ()):
