@@ -219,6 +219,9 @@ def test_outbound_mail_bounces_after_five_days_and_inbound_mail_stays(community)
     luz.sh(f"systemctl stop meshd-ingress@{NET}")
     (number,) = community.mail.send(MARTA)
     wait_until("both are deferred", lambda: community.queue("ana").count('"deferred"') == 2, SECONDS)
+    ana.sh("meshctl queue hold luz; faketime -f +121h meshctl relay-config")
+    assert '"forced_expire": true' not in community.queue("ana")
+    ana.sh(f"postsuper -c {RELAY_CONFIG} -H ALL >/dev/null")  # `queue release` would also start a retry
     for hours, expired in (119, 0), (121, 1):
         ana.sh(f"faketime -f +{hours}h meshctl relay-config")
         assert community.queue("ana").count('"forced_expire": true') == expired
@@ -292,10 +295,15 @@ def test_only_messages_count_and_parallel_sessions_stay_within_the_limit(communi
     community.run("ana", "meshctl config set outbound_limit 50")
 
 
-def test_undo_exit_keeps_relay(community):
+def test_undo_exit_keeps_relay_and_counts_remaining_mail(community):
+    send(community, "x@far.example", "left behind")
+    wait_until("it is deferred", lambda: '"outbound: ' in community.queue("ana"), SECONDS)
     community.run("ana", "meshctl undo exit; meshctl relay-config")
     wait_until("ana's exit is off", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
     wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
+    assert community.check("ana")["queued_outbound"] == 1
+    for count in 1, 0:
+        assert f"0 inbound, {count} outbound" in community["ana"].sh("meshctl queue delete --yes luz")
     community.mail.deliver(MARTA)
 
 
