@@ -148,8 +148,11 @@ static enum exit_status run_queue_action(const struct cli *cli, const struct que
 	return EXIT_OK;
 }
 
-/* Marks each blocked member with this name or key as released. Returns true if there is one. */
-static bool mark_released(struct edit *edit, const char *name)
+/*
+ * Marks each blocked member with this name or key as released, and adds its routed domains to `domains`.
+ * Returns true if there is such a member.
+ */
+static bool mark_released(struct edit *edit, const char *name, struct domain_list *domains)
 {
 	bool is_found = false;
 
@@ -164,9 +167,28 @@ static bool mark_released(struct edit *edit, const char *name)
 		strftime(date, sizeof date, "%Y-%m-%d", gmtime(&since));
 		snprintf(line, sizeof line, "%s %s %s released", key.text, blocked->name, date);
 		edit_line(edit, FILE_BLOCKED, 0, key.text, line);
+		add_routed_domains(edit->cli, blocked->key, domains);
 		is_found = true;
 	}
 	return is_found;
+}
+
+/* Saves the marks, and releases whatever `queue hold` has held of the blocked members' `mail`. */
+static enum exit_status release_blocked(struct edit *edit, const struct job_request *mail)
+{
+	if (mail->domains.count == 0)
+		return edit_save(edit);
+	char *input = codec_encode_request(mail);
+	enum exit_status status = confirm_release(edit->cli, input) ? edit_save(edit) : EXIT_FAILED;
+
+	if (status == EXIT_OK) {
+		json_t *counts = script_query_driver(edit->cli, releasing.verb, input);
+
+		status = counts != NULL ? EXIT_OK : EXIT_FAILED;
+		json_decref(counts);
+	}
+	free(input);
+	return status;
 }
 
 /*
@@ -177,14 +199,16 @@ static bool mark_released(struct edit *edit, const char *name)
 static enum exit_status release(const struct cli *cli, char *name)
 {
 	struct edit edit;
+	struct job_request blocked_mail = {.type = JOB_LIST_MESSAGES};
 	bool is_blocked = false, is_friend = false;
 	enum exit_status status = EXIT_FAILED;
 
 	if (edit_open(&edit, cli)) {
 		is_friend = has_friend_named(&edit.config.settings, name);
-		is_blocked = mark_released(&edit, name);
-		status = is_blocked ? edit_save(&edit) : EXIT_OK;
+		is_blocked = mark_released(&edit, name, &blocked_mail.domains);
+		status = is_blocked ? release_blocked(&edit, &blocked_mail) : EXIT_OK;
 	}
+	job_request_fini(&blocked_mail);
 	edit_fini(&edit);
 	if (status != EXIT_OK)
 		return status;

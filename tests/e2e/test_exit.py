@@ -325,7 +325,8 @@ def test_does_not_send_blocked_friends_queued_mail(community):
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")
     assert MARTA in community.wait_for_output("rosa", f"postqueue -c {RELAY_CONFIG} -j", "route on hold")
-    community.run("rosa", "meshctl queue release luz")
+    assert re.search("[1-9] inbound", community["rosa"].sh(f"meshctl queue hold {LUZ}"))
+    community.run("rosa", "meshctl queue release luz")  # lifts both kinds of hold
     # For 30 seconds, the queue manager remembers that its last recipient was on hold.
     community.wait_for_output(
         "rosa", f"postqueue -c {RELAY_CONFIG} -f; postqueue -c {RELAY_CONFIG} -p", "is empty"
