@@ -122,11 +122,11 @@ def codes(status):
     return [name for warning in status["warnings"] for name in finding_names(warning)]
 
 
-def test_setup_exit_configures_fresh_server_and_explains_risks(community):
+def test_setup_exit_configures_fresh_server(community):
     ana = community["ana"]
     assert "from 1 to 100000" in ana.sh("meshctl setup exit many --yes", check=False)
     plan = " ".join(ana.sh("meshctl setup exit --dry-run", check=False).split())
-    assert all(words in plan for words in ("Start the relay", "2000 recipients", "forward", "bounces"))
+    assert "Start the relay" in plan and "outbound_limit 2000" in plan
     assert "Done." in ana.sh("meshctl setup exit 50 --yes")
     assert ana.sh("meshctl setup exit --dry-run").strip() == "No changes are needed."
     wait_for_probe(community)
@@ -257,7 +257,8 @@ def test_an_exit_carries_bounces_once_its_operator_agrees(community):
     wait_for_probe(community, "rosa")
     assert re.match("450 .*not agreed", submit(community, EXTERNAL_SENDER, "null", sender="", at="rosa"))
     community.wait_for_details("rosa", "bounces too, run: meshctl setup exit")
-    assert "20 recipients" in community.run("rosa", "meshctl setup exit")
+    plan = community.run("rosa", "meshctl setup exit")
+    assert all(words in plan for words in ("20 recipients", "reputation", "forward", "bounces"))
     send(community, EXTERNAL_SENDER, "null", sender="", at="rosa")
     wait_for_message(community.external, "null")
     community.external.sh("rm /var/home/nico/Maildir/new/*")
