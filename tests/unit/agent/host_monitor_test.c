@@ -30,6 +30,7 @@ static struct machine {
 	const char *pending_zone;
 	bool is_disk_full;
 	bool is_key_readable;
+	bool has_secondary_address;
 } machine;
 
 /* --- Stubs, which override the library functions at link time --- */
@@ -90,6 +91,11 @@ bool socket_table_has_listener(const struct endpoint *server)
 struct address local_source_address(const struct address *to)
 {
 	return machine.source;
+}
+
+bool local_is_own_host(const struct address *address)
+{
+	return machine.has_secondary_address;
 }
 
 struct address local_public_address(const struct settings *settings, unsigned length)
@@ -169,6 +175,9 @@ static void reports_address_change_only_for_different_public_source(void **state
 	config->public4 = public;
 	assert_poll("");
 	machine.source.bytes[0] = 8;
+	machine.has_secondary_address = true;
+	assert_poll("");
+	machine.has_secondary_address = false;
 	assert_poll("public_address_differs_from_meshdconf");
 	assert_poll("");
 	assert_string_equal(address_text(&reported.new_public_address).text, "8.9.9.9");
