@@ -436,13 +436,13 @@ static void dead_relay_stays_warning_while_local_relay_works(void **state)
 	cluster_run(300);
 	cluster.now.mono_ms += INT64_C(49) * 3600 * 1000;
 	cluster_run(300);
-	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_NOT_CONNECTED));
 	assert_false(is_published(eva));
 	assert_int_equal(diagnosis(), FINDING_NONE);
 
 	eva->is_offline = false;
 	cluster_run(120);
-	assert_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
+	assert_null(cluster_warning(LUZ, FINDING_RELAY_NOT_CONNECTED));
 	assert_true(is_published(eva));
 }
 
