@@ -30,18 +30,49 @@ static void copy_typed_value(struct bytes value, char out[REASON_SIZE])
 	sanitize_text(bytes_of(unfolded, length), out);
 }
 
-/* Returns true if `status` (RFC 3463) blames the recipient or the message, rather than the sender. */
-static bool is_routine(struct bytes status, bool is_remote_reply)
+/* Returns true if a word of `text` starts one of the `phrases`, ignoring case. The list ends with NULL. */
+static bool mentions(const char *text, const char *const *phrases)
+{
+	for (; *phrases != NULL; phrases++) {
+		for (size_t i = 0; text[i] != '\0'; i++) {
+			struct bytes rest = text_bytes(text + i);
+
+			if ((i == 0 || text[i - 1] == ' ' || text[i - 1] == '-') &&
+			        command_skip(&rest, *phrases))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Checked first, because a rejected sender can also be an "unknown user" or have status 5.1.1. */
+static const char *const about_sender[] = {"sender", "verification failed for", "spam", "blacklist",
+        "blocklist", "block list", "blocked", "listed", "reputation", "policy", "spf", NULL};
+
+/* Exim, qmail and several large providers send no enhanced status code, or a generic one. */
+static const char *const about_recipient[] = {"no such user", "no such recipient", "no such mailbox",
+        "no such person", "no mailbox", "unknown user", "unknown recipient", "unknown local", "user unknown",
+        "recipient unknown", "user not found", "recipient not found", "mailbox not found",
+        "user does not exist", "mailbox does not exist", "account does not exist", "user doesn't have",
+        "invalid recipient", "invalid mailbox", "unrouteable address", "mailbox unavailable",
+        "mailbox is disabled", "mailbox is full", "mailbox full", "over quota", NULL};
+
+/* Returns true if `status` (RFC 3463) or `text` blames the recipient or the message, not the sender. */
+static bool is_routine(struct bytes status, const char *text, bool is_remote_reply)
 {
 	static const char *const statuses[] = {
 	        "5.1.1", "5.1.3", "5.1.6",           /* no such mailbox */
-	        "5.4.1", "5.5.0",                    /* the same, at Microsoft 365 and Outlook.com */
+	        "5.4.1",                             /* the same, at Microsoft 365 */
 	        "5.2.1", "5.2.2", "4.2.2",           /* the mailbox is disabled or full */
 	        "5.1.2", "5.1.10", "5.4.4", "5.4.6", /* the domain has no mail server */
 	        "4.4.1", "4.4.3", "4.4.4",           /* its servers never answered */
 	        "5.2.3", "5.3.4",                    /* the message is too large */
 	};
 
+	if (is_remote_reply && mentions(text, about_sender))
+		return false;
+	if (mentions(text, about_recipient))
+		return true;
 	for (size_t i = 0; i < ARRAY_COUNT(statuses); i++) {
 		if (command_is(status, statuses[i]))
 			return true;
@@ -88,7 +119,7 @@ bool dsn_next_failure(struct bytes *report, struct dsn_failure *failure)
 			else if (command_is(field, "Action: failed"))
 				has_failed = true;
 		}
-		failure->is_routine = is_routine(status, is_remote_reply);
+		failure->is_routine = is_routine(status, failure->diagnostic.text, is_remote_reply);
 		if (has_failed && reason_is_set(&failure->diagnostic))
 			return true;
 	}

@@ -4,6 +4,8 @@
  */
 #include "tests/unit/support/unit.h"
 
+#include <stdio.h>
+
 #include "proto/outbound/bounces.h"
 #include "proto/outbound/exit_selection.h"
 
@@ -135,8 +137,38 @@ static void tells_a_null_mx_from_a_rejected_sender(void **state)
 	assert_true(dsn_next_failure(&report, &failure) && !failure.is_routine);
 }
 
+static bool is_routine(const char *status, const char *reply)
+{
+	char text[512];
+	struct bytes report;
+	struct dsn_failure failure;
+
+	snprintf(text, sizeof text,
+	        "Action: failed\nStatus: %s\nRemote-MTA: dns; big.test\nDiagnostic-Code: smtp; %s\n", status,
+	        reply);
+	report = text_bytes(text);
+	assert_true(dsn_next_failure(&report, &failure));
+	return failure.is_routine;
+}
+
+static void the_wording_of_a_reply_shows_who_is_at_fault(void **state)
+{
+	(void)state;
+	assert_true(is_routine("5.0.0", "550 Unrouteable address"));
+	assert_true(is_routine("5.0.0", "552 1 Requested mail action aborted, mailbox not found"));
+	assert_true(is_routine("5.5.0", "550 5.5.0 Requested action not taken: mailbox unavailable"));
+	assert_true(is_routine("5.7.1", "550 5.7.1 No such user!"));
+	assert_true(is_routine("5.1.1", "550 5.1.1 <sender@big.test>: Recipient address rejected"));
+	assert_false(is_routine("5.0.0", "550-Verification failed for <a@luz.test> 550-No Such User Here"));
+	assert_false(is_routine("5.0.0", "550-mailbox unavailable 550 Reject due to policy restrictions"));
+	assert_false(is_routine("5.1.1", "550 5.1.1 <a@luz.test> sender rejected"));
+	assert_false(is_routine("5.5.0", "550 5.5.0 Invalid EHLO/HELO domain"));
+	assert_false(is_routine("5.0.0", "550 Administrative prohibition"));
+}
+
 UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
         T(warns_from_the_third_bounce_for_three_days), T(mistyped_addresses_never_warn),
         T(only_a_retry_to_the_same_domain_ends_a_series),
         T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days),
-        T(a_mistyped_retry_does_not_clear_the_warning), T(tells_a_null_mx_from_a_rejected_sender))
+        T(a_mistyped_retry_does_not_clear_the_warning), T(tells_a_null_mx_from_a_rejected_sender),
+        T(the_wording_of_a_reply_shows_who_is_at_fault))
