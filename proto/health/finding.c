@@ -86,7 +86,7 @@ bool finding_has_detail(const struct finding *finding, const char *detail)
 }
 
 /* Returns true if mail is lost, held or about to expire. */
-static bool is_about_stranded_mail(enum finding_code code)
+static bool is_about_stranded_mail(const struct finding *warning)
 {
 	static const bool codes[FINDING_CODES] = {
 	        [FINDING_BLOCKED_MAIL_ON_HOLD] = true,
@@ -99,16 +99,20 @@ static bool is_about_stranded_mail(enum finding_code code)
 	        [FINDING_QUEUE_DELETED] = true,
 	};
 
-	return codes[code];
+	return codes[warning->code] || finding_has_detail(warning, "held");
 }
 
-/* Returns true if `warning` rests on a wrong answer, which an outage of its member does not explain. */
+/* Returns true if `warning` rests on evidence, such as a wrong answer, that `cause` does not explain. */
 static bool has_own_evidence(const struct finding *warning, enum finding_code cause)
 {
 	if (warning->code == FINDING_EXIT_FAILS &&
 	        (cause == FINDING_RELAY_FAILS || cause == FINDING_RELAY_WITHDRAWN ||
 	                cause == FINDING_RELAY_UNREACHABLE))
 		return !finding_has_detail(warning, "probe");
+	if (warning->code == FINDING_OUTBOUND_STUCK && cause == FINDING_EXIT_FAILS)
+		return finding_has_detail(warning, "no_smarthost") || finding_has_detail(warning, "login");
+	if (cause == FINDING_SPF_LACKS_EXIT)
+		return is_about_stranded_mail(warning);
 	if (cause != FINDING_RELAY_NOT_CONNECTED)
 		return false;
 	if (warning->code == FINDING_NS_FAULTY)
@@ -120,7 +124,7 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)
 {
 	if (cause->code == FINDING_OFFLINE)
-		return !is_about_stranded_mail(warning->code);
+		return !is_about_stranded_mail(warning);
 	if (has_own_evidence(warning, cause->code) ||
 	        (cause->code == FINDING_RELAY_NOT_CONNECTED && !warning->has_member))
 		return false;

@@ -556,6 +556,11 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 	        {FINDING_RELAY_NOT_CONNECTED, FINDING_MAIL_EXPIRED, NULL, false},
 	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "probe", true},
 	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "port_blocked", false},
+	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "queued", true},
+	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "no_smarthost", false},
+	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "login", false},
+	        {FINDING_SPF_LACKS_EXIT, FINDING_OUTBOUND_DELAYED, "held", false},
+	        {FINDING_OFFLINE, FINDING_OUTBOUND_DELAYED, "held", false},
 	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, NULL, false},
 	        {FINDING_MTA_DOWN, FINDING_MESSAGES_ON_HOLD, NULL, false},
 	};
