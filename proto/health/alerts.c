@@ -133,10 +133,11 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
 	if (alert->is_hidden && unseen_ms >= ALERT_HIDDEN_MS) {
 		alert->since_s = 0;
+		alert->reveals = 0;
 		alert->is_raised = alert->has_local_copy = false;
 	}
 	/* A symptom often outlasts the cause that hid it, so give it time to clear. */
-	if (alert->is_hidden && !alert->is_raised)
+	if (alert->is_hidden && !alert->is_raised && alert->reveals++ < ALERT_REVEALS_MAX)
 		alert->quiet_until_ms = ctx->now.mono_ms + ALERT_REVEALED_MS;
 	alert->is_failing = true;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
@@ -241,6 +242,8 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 	for (unsigned i = 0; i < checks->count; i++) {
 		const struct path_check *check = &checks->list[i];
 
+		if (path_check_is_unused(check))
+			continue;
 		if (check->state == EVIDENCE_BROKEN || (alert->is_raised && is_pending(check)))
 			return true;
 		if (code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert))
@@ -268,8 +271,8 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 	for (unsigned i = 0; i < alerts->count; i++)
 		alerts->list[i].is_failing = false;
 	for (unsigned i = 0; i < checks->count; i++) {
-		if (checks->list[i].step != SETUP_NONE && checks->list[i].state == EVIDENCE_BROKEN)
-			continue; /* no mail depends on the relays yet */
+		if (path_check_is_unused(&checks->list[i]))
+			continue;
 		if (checks->list[i].state == EVIDENCE_BROKEN)
 			note_failing(alerts, ctx, checks->list[i].domain);
 		else if (should_alert(&checks->list[i].diagnosis))

@@ -35,6 +35,7 @@ enum {
 	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
 	ALERT_REVEALED_MS = 300 * 1000, /* time to retest a symptom after its cause has cleared */
+	ALERT_REVEALS_MAX = 3,          /* limits those retests, so that a flapping problem still alerts */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
 };
 
@@ -49,6 +50,7 @@ struct alert {
 	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
 	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
 	int64_t quiet_until_ms; /* no alert before this time (monotonic) */
+	unsigned reveals;       /* how often it has reappeared after being hidden */
 	bool is_in_request;     /* included in the running JOB_ALERT */
 };
 

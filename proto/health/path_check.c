@@ -788,6 +788,11 @@ static bool has_worked(const struct path *path, const struct path_check *check)
 	       (has_delivered || check->stages[STAGE_REACHABILITY].state == EVIDENCE_VERIFIED);
 }
 
+bool path_check_is_unused(const struct path_check *check)
+{
+	return check->step != SETUP_NONE && check->state == EVIDENCE_BROKEN;
+}
+
 static enum setup_step find_step(const struct path *path, const struct path_check *check)
 {
 	if (!check->is_new || !setup_expects(path->inputs->members, path->mx, &check->diagnosis))

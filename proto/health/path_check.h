@@ -58,3 +58,6 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 
 /* Returns the monotonic time (ms) by which path_checks_run() must be called again. */
 int64_t path_checks_deadline(const struct path_checks *checks);
+
+/* Returns true if the domain is broken only because its setup is unfinished, so no mail depends on it. */
+bool path_check_is_unused(const struct path_check *check);

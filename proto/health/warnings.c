@@ -516,10 +516,26 @@ static const struct finding *find_same(
 	return NULL;
 }
 
+static bool has_domain_in_use(const struct path_checks *checks)
+{
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (!path_check_is_unused(&checks->list[i]))
+			return true;
+	}
+	return false;
+}
+
 static bool is_explained(const struct warning_scan *scan, const struct finding *warning)
 {
+	bool is_in_use = has_domain_in_use(scan->checks);
+
 	for (unsigned i = 0; i < scan->checks->count; i++) {
-		if (finding_explains(&scan->checks->list[i].diagnosis, true, warning))
+		const struct path_check *check = &scan->checks->list[i];
+
+		/* An unused domain sends no alert, so it must not hide the problems of other domains. */
+		if (is_in_use && path_check_is_unused(check) && strcmp(check->domain, warning->domain) != 0)
+			continue;
+		if (finding_explains(&check->diagnosis, true, warning))
 			return true;
 	}
 	for (unsigned i = 0; i < scan->count; i++) {

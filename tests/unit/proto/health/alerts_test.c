@@ -409,6 +409,30 @@ static void a_recovery_notice_goes_only_where_the_alert_went(void **state)
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+static void a_flapping_cause_cannot_postpone_an_alert_forever(void **state)
+{
+	(void)state;
+	warn(FINDING_EXIT_FAILS);
+	for (unsigned i = 0; i <= ALERT_REVEALS_MAX; i++) {
+		warnings = (struct warnings){.list = &warning, .hidden_count = 1};
+		assert_int_equal(run_after(1000, JOB_OK), NOTHING);
+		warnings = (struct warnings){.list = &warning, .count = 1};
+		assert_int_equal(
+		        run_after(ALERT_REVEALED_MS, JOB_OK), i < ALERT_REVEALS_MAX ? NOTHING : ALERT);
+	}
+}
+
+static void a_domain_in_setup_does_not_hold_back_a_recovery(void **state)
+{
+	(void)state;
+	domains[1].state = EVIDENCE_BROKEN;
+	domains[1].step = SETUP_DNS;
+	warn(FINDING_RESOLVER_DOWN);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+}
+
 UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
         TEST(lost_mail_alerts_without_recovery_notice),
@@ -421,4 +445,6 @@ UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage
         TEST(restart_does_not_resolve_alert), TEST(verifies_new_destination_once_across_restarts),
         TEST(sends_test_alerts_after_failure_until_one_succeeds), TEST(a_revealed_symptom_gets_time_to_clear),
         TEST(a_broken_command_is_tested_without_delaying_alerts),
-        TEST(a_recovery_notice_goes_only_where_the_alert_went))
+        TEST(a_recovery_notice_goes_only_where_the_alert_went),
+        TEST(a_flapping_cause_cannot_postpone_an_alert_forever),
+        TEST(a_domain_in_setup_does_not_hold_back_a_recovery))

@@ -4,6 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
+#include "proto/util/alloc.h"
 #include "tests/unit/support/cluster.h"
 
 static const struct mx_record old_mx = {10, "mail.luz.test"};
@@ -83,9 +84,43 @@ static void a_restored_relay_without_contact_is_not_in_setup(void **state)
 	assert_summary(EVA, HEALTH_UNCONFIGURED, SETUP_NONE);
 }
 
+static void answer_for_new_domain(enum node_index node, struct job_result *result)
+{
+	struct mx_answer *answer;
+
+	(void)node;
+	if (result->type == JOB_DANE_LOOKUP)
+		finding_set_name(result->dane.answers->domain, "new.test");
+	if (result->type != JOB_MX_LOOKUP)
+		return;
+	answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
+	*answer = (struct mx_answer){.domain = "new.test", .status = MX_LOOKUP_OK, .sts = cluster.world.sts};
+}
+
+static void a_new_domain_does_not_hide_the_problems_of_another(void **state)
+{
+	static const struct domain_name domains[] = {{"luz.test"}, {"new.test"}};
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	cluster.tamper = answer_for_new_domain;
+	cluster.nodes[LUZ].settings.domains = domains;
+	cluster.nodes[LUZ].settings.domain_count = 2;
+	cluster_configure(LUZ);
+	cluster_run(120);
+	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_DNS);
+	assert_warnings(LUZ, "");
+	queued->count = 1;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 450;
+	cluster_run(120);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
 UNIT_MAIN(STOPPED_CLUSTER_TEST(a_domain_is_in_setup_only_until_it_first_works),
         STOPPED_CLUSTER_TEST(a_missing_mx_is_a_failure_after_lost_state),
         STOPPED_CLUSTER_TEST(an_mx_that_names_a_lost_key_is_a_failure),
         STOPPED_CLUSTER_TEST(a_step_does_not_hide_an_mx_that_rejects_mail),
         STOPPED_CLUSTER_TEST(losing_the_relays_during_setup_is_a_failure),
-        CLUSTER_TEST(a_restored_relay_without_contact_is_not_in_setup))
+        CLUSTER_TEST(a_restored_relay_without_contact_is_not_in_setup),
+        CLUSTER_TEST(a_new_domain_does_not_hide_the_problems_of_another))
