@@ -294,7 +294,8 @@ def test_new_friend_is_healthy_with_only_local_relay(story, build):
     rosa.type(f"meshctl domain add {rosa.domain}")
     rosa.type("meshctl setup relay", "Done.")
 
-    story.add_records(rosa.domain, *records_in(rosa.type_until("meshctl status", ". MX 50 ")))
+    rosa.type_until("meshctl status", "meshctl dns")
+    story.publish(rosa.domain, rosa.type("meshctl dns"))
     send_via_relay(story, "rosa", f"marta@{rosa.domain}")
     assert "You have no backup MX" in story.wait_until_green("rosa", "mail is arriving", "meshctl check")
     assert list(mailbox_messages(rosa))
