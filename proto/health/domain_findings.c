@@ -288,6 +288,17 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	return false;
 }
 
+/*
+ * A home without a public address is told to keep its old MX behind ours for a while (dns_records.h). Nothing
+ * ranks ahead of 0, but a tie is harmless if senders cannot reach the old host.
+ */
+static bool is_superseded(const struct context *ctx, const struct audited_host *host, uint16_t our_preference)
+{
+	bool is_harmless_tie = our_preference == 0 && host->status == MX_HOST_UNREACHABLE;
+
+	return ctx->settings->public4.length == 0 && (host->preference > our_preference || is_harmless_tie);
+}
+
 static struct finding diagnose_host(const struct context *ctx, const struct health_inputs *inputs,
         const struct audited_host *host, uint16_t our_preference)
 {
@@ -297,9 +308,7 @@ static struct finding diagnose_host(const struct context *ctx, const struct heal
 		return host_finding(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
 	if (points_to_relays(inputs, host))
 		return plain_finding(FINDING_NONE); /* relays are tested by canaries */
-	/* A home without a public address is told to keep its old MX behind ours for a while (dns_records.h).
-	 */
-	if (host->preference > our_preference && ctx->settings->public4.length == 0)
+	if (is_superseded(ctx, host, our_preference))
 		return plain_finding(FINDING_NONE);
 	if (host->status == MX_HOST_UNREACHABLE && domain_host_is_proxied(host))
 		return proxied_host_finding(FINDING_MX_HOST_UNTESTED, host);

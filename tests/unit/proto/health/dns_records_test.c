@@ -139,6 +139,20 @@ static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **sta
 	assert_records("missing A, missing A, remove A, keep MX10");
 }
 
+static void tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail(void **state)
+{
+	(void)state;
+	hide_home();
+	own_mx.preference = cluster.world.mx[0].preference = cluster.world.mx_host.preference = 0;
+	assert_records("missing A, missing A, missing MX0, keep MX0");
+	publish(BOTH, 0);
+	assert_records("keep MX0");
+	assert_code("ok");
+	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	assert_records("keep MX0");
+	assert_code("mx_host_untested/other_server");
+}
+
 static void pins_are_required_only_with_dane(void **state)
 {
 	(void)state;
@@ -244,6 +258,7 @@ static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 
 UNIT_MAIN(RECORDS_TEST(first_visit_only_adds_unless_the_old_mx_rejects_mail),
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
+        RECORDS_TEST(tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail),
         RECORDS_TEST(pins_are_required_only_with_dane),
         RECORDS_TEST(one_missing_pin_warns_and_no_match_fails),
         RECORDS_TEST(other_and_unvalidated_records_are_untested),
