@@ -15,10 +15,10 @@
 [ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \
 	>/dev/null || is_slow=yes
 
-HOST_PREFERENCE=40 MEMBER_PREFERENCE=50 # relay hosts rank after the old MX but before KEY16.POOL
-MAX_AGE=604800                          # a week
-RELAYS_MIN=2                            # for a new policy; a single relay would receive all MTA-STS mail
-NAMES_MAX=8                             # names to look up per certificate
+BACKUP_PREFERENCE=50 # ranks after the old MX
+MAX_AGE=604800       # a week
+RELAYS_MIN=2         # for a new policy; a single relay would receive all MTA-STS mail
+NAMES_MAX=8          # names to look up per certificate
 
 # Lists are newline-separated strings. Patterns and host names are untrusted, so globbing is off.
 
@@ -145,6 +145,15 @@ member_mx_host() {
 	fi
 }
 
+# member_preference: prints the preference for member_mx_host. Without a public address, it comes from meshd's
+# list of records, which ranks the relays ahead of the old MX.
+member_preference() {
+	printf %s "$status" | jq -r --arg zone "$domain" --arg host " $(member_mx_host)." '
+		select(.public_address == "").dns_records[]?
+		| select(.zone == $zone and .type == "MX").value | rtrimstr($host)' |
+		grep -m 1 -xE '0|[1-9][0-9]{0,4}' || echo $BACKUP_PREFERENCE
+}
+
 # is_in_pool NAME
 is_in_pool() {
 	for pool in $pools; do
@@ -188,11 +197,13 @@ print_mx_records() {
 		is_in_pool "$mx_host" || [ "$mx_host" = "$(member_mx_host)" ] ||
 			echo "  $domain. MX $preference $mx_host."
 	done
+	own_preference=$(member_preference)
+	host_preference=$((own_preference * 4 / 5)) # senders try the hosts in the policy first
 	for mx_host; do
 		! is_in_pool "$mx_host" && is_listed "$mx_host" "$hosts" ||
-			echo "  $domain. MX $HOST_PREFERENCE $mx_host."
+			echo "  $domain. MX $host_preference $mx_host."
 	done
-	echo "  $domain. MX $MEMBER_PREFERENCE $(member_mx_host)."
+	echo "  $domain. MX $own_preference $(member_mx_host)."
 }
 
 # --- The steps ---
