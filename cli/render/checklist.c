@@ -127,6 +127,20 @@ const char *choose_role_text(bool has_public_address)
 	         "  meshctl domain add DOMAIN");
 }
 
+/* During setup, a relay that is not connected never has been, usually because it lacks our key line. */
+static void print_first_contact_help(FILE *out, const json_t *cause)
+{
+	print_wrapped_with(out, 0,
+	        _("The other server may not have your key line yet. To print it, run:\n"
+	          "  meshctl key\n"
+	          "On %s, run this and paste the line:\n"
+	          "  {remote}meshctl friend add\n"
+	          "If you have done that, check that the VPN's port (normally 655, TCP and UDP) is open, "
+	          "including in the provider's firewall. Then run this on both servers:\n"
+	          "  meshctl doctor"),
+	        field_word(field_object(cause, "member"), "name"));
+}
+
 void print_next_step(FILE *out, const json_t *view)
 {
 	const json_t *cause = field_object(view, "cause");
@@ -144,6 +158,8 @@ void print_next_step(FILE *out, const json_t *view)
 		          "  meshctl check\n"
 		          "If nothing arrives, check that the relay's port 25 is open."),
 		        field_word(cause, "domain"));
+	else if (has_cause(view, "relay_not_connected"))
+		print_first_contact_help(out, cause);
 	else if (awaits_second_relay(view))
 		print_wrapped(out, 0,
 		        _("If your friend is setting up a relay too, wait for it, so that you only "

@@ -47,8 +47,8 @@ static const struct code_text note_texts[] = {
                             "to SPF before you delete the record.")},
         {"pool_ready", N_("The pool is ready. Point the MX record for your relays to {host}, and keep the "
                           "old name's A records for two more days.")},
-        {"first_spf", N_("If any other server sends mail for {domain}, such as your present smarthost, add "
-                         "it to the SPF record too.")},
+        {"first_spf", N_("If mail for {domain} is now sent directly or through another smarthost, add "
+                         "that sender to the SPF record too.")},
         {"duplicate_spf", N_("{domain} has more than one SPF record, so SPF fails for all of its mail. "
                              "Replace them all with this one.")},
         {"former_exit", N_("The new SPF record leaves out an address that is no longer one of your exits.")},
@@ -316,6 +316,8 @@ static void print_table(FILE *out, const json_t *table)
 	fprintf(out, "%s\n", _("VALUE"));
 	json_array_foreach(rows, i, each)
 		print_row(out, columns, each);
+	if (find_by_field(rows, "state", "change") != NULL)
+		fputs(_("\nFor \"change\", edit the existing record instead of adding a second one.\n"), out);
 	json_array_foreach(json_object_get(table, "notes"), i, each) {
 		fputc('\n', out);
 		print_wrapped(out, 0, json_string_value(each));
