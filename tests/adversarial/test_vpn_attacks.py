@@ -68,6 +68,19 @@ def test_friend_cannot_relay_through_a_home(community):
     assert_eva_cannot_relay(community)
 
 
+def test_session_opened_during_a_flush_is_cut_off(community):
+    eva, luz = community["eva"], community["luz"]
+    luz.sh(f"systemctl stop meshd-vpn@{NET}; nft delete table inet meshd_{NET}")
+    with smtp.connect(luz.vpn, machine=eva) as session:
+        assert session.recv(512).startswith(b"220")
+        luz.sh(f"systemctl start meshd-vpn@{NET}")
+        wait_until("the firewall is back", lambda: "from_vpn" in luz.sh("nft list ruleset"))
+        session.settimeout(2)
+        session.sendall(b"NOOP\r\n")
+        with pytest.raises(TimeoutError):
+            session.recv(512)
+
+
 @pytest.fixture(scope="module")
 def files_during_attack(community):
     """Cuts luz's honest links and invents a node. Returns the files that tinc's hook had then created."""

@@ -11,6 +11,7 @@ firewall_table=meshd_$(printf '%s' "$net" | tr - _)
 #
 # Unless our relay is set up, port 25 belongs to the operator's mail server, which may trust VPN addresses.
 # "relay yes" does not prove that it is, because a backup restores the setting without the relay.
+# A session with that server must not survive just because it began while the ruleset was flushed.
 firewall_rules() {
 	relay_rule='# Ports 25 and 2587 are open only on a relay.'
 	! relay_is_set_up ||
@@ -29,7 +30,8 @@ table inet $firewall_table {
 		iifname "$vpn_interface" drop
 	}
 	chain from_vpn {
-		ct state established,related accept
+		meta l4proto != tcp ct state established,related accept
+		tcp dport != { 25, 26, 465, 587 } ct state established,related accept
 		ip6 daddr $vpn_address icmpv6 type echo-request accept
 		ip6 daddr $vpn_address tcp dport { $port, $ingress_port } accept comment "meshd"
 		$relay_rule
