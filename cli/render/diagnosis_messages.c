@@ -377,7 +377,9 @@ const struct message_template diagnosis_templates[] = {
                              "If {member} has a new address or has never connected, run this and paste their "
                              "current key line:\n"
                              "  meshctl friend add\n"
-                             "{if removable}If {member} is gone for good, run:\n"
+                             "{if removable}{if shared_vpn}Another friend could be cutting this link to get "
+                             "more of your mail.\n"
+                             "{if removable}If {member}'s operator confirms that it is gone for good, run:\n"
                              "{if removable}  meshctl friend deny {handle}"),
         },
         {
