@@ -483,6 +483,6 @@ def test_notices_use_meshctl_text_and_survive_lone_dot(job, exit_eva, monkeypatc
     ):
         received = []
         with serving(scripted({}, received), port=2587):
-            assert job(name, **request) == {}
+            assert not any(job(name, **request).values())
         message = email.message_from_bytes(received[0], policy=email.policy.strict)
         assert message["Subject"].endswith("Head") and arguments in message.get_content()

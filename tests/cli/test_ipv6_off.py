@@ -41,6 +41,7 @@ def run(build):
             net="libre", vpn=vpn, vpn_address=ADDRESS, tinc=f"{HERE}/tinc", wireguard=f"{HERE}/wg"
         )
         variables |= dict(share=str(build.share), MESHD_SHARE=str(build.share), LC_ALL="C")
+        variables |= dict(port="10655", ingress_port="2525")
         environment = variables | {"PATH": f"{HERE}/bin:{os.environ['PATH']}"}
         argv = ("unshare", "--mount", "sh", "-c", f"{before} && {line}")
         return sandbox.run(*argv, input="", env=environment, check=False)

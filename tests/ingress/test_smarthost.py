@@ -233,6 +233,7 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
     for command, reply, code in [
         ("RCPT", "554 No", 451),
         ("RCPT", "501 Bad", 501),
+        (".", "550 No", 550),
         (".", "554 5.4.0 Error: too many hops", 554),
         (".", "552 Large", 552),
         (".", rig.HANG_UP, 451),
@@ -240,8 +241,8 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
         ana.replies = {command: reply}
         assert send()[0] == code
     outcomes = [outcome[5:] for outcome, in logged("outcome")]
-    assert outcomes == ["deferred", "refused", "deferred", "refused", "refused", "deferred"]
-    wait_for_status("they are counted", lambda status: status["deferrals"] == 3 and not status["sent_s"])
+    assert outcomes == ["deferred", *4 * ["refused"], "deferred"]
+    wait_for_status("they are counted", lambda status: status["deferrals"] == 2 and not status["sent_s"])
 
     ana.replies = {"DATA": "451 Later"}
     client = log_in()
