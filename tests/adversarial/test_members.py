@@ -145,7 +145,7 @@ def test_liar_cannot_send_from_another_members_domain(community):
     """ana relays her friends' outbound mail. eva's card claims luz's domain."""
 
     def ask(pin, sender):
-        request = f"ccert_pubkey_fingerprint={pin}\nsender={sender}\n\n"
+        request = f"protocol_state=RCPT\nccert_pubkey_fingerprint={pin}\nsender={sender}\n\n"
         answer = community["ana"].run("meshd", "--net", NET, "--policy", "outbound", input=request)
         return answer.strip().removeprefix("action=")
 

@@ -364,6 +364,7 @@ def test_undo_keeps_queued_mail_and_prints_rollback(community):
 def test_rollback_is_complete_after_restore(community):
     """A backup includes the `home` setting but not the setup journal."""
     ana = community["ana"]
+    ana.sh("meshctl config unset certificate")  # undo restored the wrong path
     community.setup_relay("ana")
     ana.sh("rm /etc/meshd/undo/relay; meshctl setup relay --yes; meshctl leave")
     output = wait_until("the queue is empty", lambda: ana.sh("meshctl undo relay"), interval=3)
