@@ -77,7 +77,7 @@ def follow(community, remedy):
 
 
 def assert_no_mx_is_offered(community):
-    assert " MX 50 " not in community["luz"].sh("meshctl status; meshctl doctor", check=False)
+    assert " MX 5" not in community["luz"].sh("meshctl status; meshctl doctor", check=False)
 
 
 def deliver_verified(community, relay):
