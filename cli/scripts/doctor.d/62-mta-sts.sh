@@ -149,7 +149,7 @@ member_mx_host() {
 # list of records, which ranks the relays ahead of the old MX.
 member_preference() {
 	printf %s "$status" | jq -r --arg zone "$domain" --arg host " $(member_mx_host)." '
-		select(.public_address == "").dns_records[]?
+		select((.public_address // "") == "").dns_records[]?
 		| select(.zone == $zone and .type == "MX").value | rtrimstr($host)' |
 		grep -m 1 -xE '0|[1-9][0-9]{0,4}' || echo $BACKUP_PREFERENCE
 }
