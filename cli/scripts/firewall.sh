@@ -40,13 +40,14 @@ is_accepted() {
 		-e "-i ${4:--} -j ACCEPT"
 }
 
-# front_end_of CHAIN: prints the name of the tool that manages CHAIN.
+# front_end_of CHAIN: prints the name of the tool that manages CHAIN. Goes by the rules where possible, since
+# the image cannot run the host's programs.
 front_end_of() {
-	if [ "${1#ip* }" = "filter INPUT" ] && ufw status 2>/dev/null | grep -q '^Status: active'; then
+	if printf '%s\n' "$input_rules" | grep -F "$1$tab" | grep -Eq 'ufw6?-user-input'; then
 		echo ufw
 	elif [ "$1" = "inet filter input" ] && is_yunohost; then
 		echo yunohost
-	elif firewall-cmd --state >/dev/null 2>&1; then
+	elif [ "${1% *}" = "inet firewalld" ] || firewall-cmd --state >/dev/null 2>&1; then
 		echo firewalld
 	elif [ "${1#ip* }" = "filter INPUT" ]; then
 		echo iptables

@@ -21,7 +21,7 @@ def shell(build, tmp_path):
 
     def run(code, report=None, **outputs):
         (tmp_path / "meshd.conf").touch()
-        for program in ("docker", "podman", "ss", "nft", "ufw", "firewall-cmd", "iptables-legacy-save"):
+        for program in ("docker", "podman", "ss", "nft", "firewall-cmd", "iptables-legacy-save"):
             output = outputs.get(program.replace("-", "_"))
             body = "exit 1" if output is None else f"printf '%s\\n' {shlex.quote(output)}"
             (tmp_path / program).write_text(f"#!/bin/sh\n{body}\n")
@@ -151,7 +151,7 @@ def table(name, **chains):
 
 DROPS = "type filter hook input priority filter; policy drop;"
 ACCEPTS_25 = "tcp dport 25 counter packets 0 bytes 0 accept"
-BESIDE_DOCKER = table("ip filter", INPUT=[DROPS, "counter jump user"], user=[], DOCKER=[ACCEPTS_25])
+UFW_BESIDE_DOCKER = table("ip filter", INPUT=[DROPS, "counter jump ufw-user-input"], DOCKER=[ACCEPTS_25])
 IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --dport 25 -j ACCEPT\nCOMMIT"
 
 
@@ -159,7 +159,8 @@ IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --
     "outputs, firewall_fix",
     [
         ({"nft": ""}, None),
-        ({"nft": BESIDE_DOCKER, "ufw": "Status: active"}, "ufw allow 25/tcp"),
+        ({"nft": UFW_BESIDE_DOCKER}, "ufw allow 25/tcp"),
+        ({"nft": table("inet firewalld", filter_INPUT=[DROPS])}, "firewall-cmd --permanent --add-port=25/"),
         ({"nft": table("ip filter", INPUT=[DROPS, "jump a"], a=["goto b"], b=["jump a", ACCEPTS_25])}, None),
         ({"nft": table("inet a", input=[DROPS, "iifname vmap { lo : jump b, }"], b=[ACCEPTS_25])}, None),
         ({"nft": table("inet a", input=[DROPS, "tcp dport 2525 accept"])}, "nft insert rule inet a input"),

@@ -286,7 +286,7 @@ container_networks() {
 print_container_firewall() {
 	read_firewall && is_blocked tcp 925 || return 0
 	info "Your firewall blocks containers from reaching port 925. On the host, run:"
-	if list_rules | grep -q ufw-user-input; then
+	if [ "$front_end" = ufw ]; then
 		container_networks | sed "s|.*|  ufw allow from & to $CONTAINER_ADDRESS port 925 proto tcp|"
 	else
 		echo "  $firewall_fix"
