@@ -139,7 +139,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        step);
 	else
 		print(_("%u. Undo the setup, then uninstall meshd the way you installed it:\n"
-		        "  meshctl undo && meshctl service stop meshd\n"),
+		        "  meshctl undo && meshctl service stop meshd ingress\n"),
 		        step);
 	print_rollback(cli);
 }

@@ -28,6 +28,10 @@ has_systemd() {
 	[ -d /run/systemd/system ]
 }
 
+has_apt() {
+	command -v apt-get >/dev/null
+}
+
 # is_yunohost: succeeds if YunoHost generates this machine's firewall rules and Postfix configuration.
 is_yunohost() {
 	command -v yunohost >/dev/null
@@ -93,7 +97,7 @@ ask_to_run() {
 
 # install_command PACKAGE: prints the command that installs a Debian package, or a shell comment without apt.
 install_command() {
-	if apt-get --version >/dev/null 2>&1; then
+	if has_apt; then
 		echo "apt install $1"
 	else
 		translate "# Install %s, or its equivalent, with your package manager." "$1"
@@ -353,7 +357,7 @@ replace_line() (
 
 # install_packages PACKAGE...: skips recommended packages, or wireguard-tools would pull in a kernel.
 install_packages() {
-	command -v apt-get >/dev/null || die "Install these packages first: %s" "$*"
+	has_apt || die "Install these packages first: %s" "$*"
 	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
 		install "$@" 2>&1) ||
 		die "apt-get failed:
@@ -363,11 +367,19 @@ install_packages() {
 			Then run this command again." "$(quote "$output" | tail -n 5)"
 }
 
+# restart_service SERVICE: some distributions with systemd have no service(8).
+restart_service() {
+	if has_systemd; then
+		systemctl restart "$1"
+	else
+		service "$1" restart
+	fi </dev/null >/dev/null 2>&1 || info "Could not restart %s. Restart it manually." "$1"
+}
+
 # restart SERVICE: restarts SERVICE now and records that undo must restart it too.
 restart() {
 	journal restart "$1"
-	service "$1" restart </dev/null >/dev/null 2>&1 || info "Could not restart %s. Restart it manually." \
-		"$1"
+	restart_service "$1"
 }
 
 # require_public_address: exits unless this server has a public IPv4 address or is still discovering a dynamic

@@ -198,8 +198,7 @@ revert_part() {
 		revert_entry "$kind" "$first" "$second" "$third" "$fourth" </dev/null
 	done
 	for service in $services; do
-		service "$service" restart </dev/null >/dev/null 2>&1 ||
-			info "Could not restart %s. Restart it manually." "$service"
+		restart_service "$service"
 	done
 	rm "$journal_dir/$1"
 	[ "$1" != relay ] || [ -z "${vpn:-}" ] || sh "$share/vpn.sh" firewall

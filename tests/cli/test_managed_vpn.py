@@ -236,7 +236,7 @@ def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
     blank.append("domains", "a.example\nb.example\n")
     sandbox.write(f"{blank.prefix}/etc/meshd/undo/relay", "")
     (blank.etc / "port-25.txt").write_text("The way back.\n")
-    for has_other_net, last_step in ((False, "service stop meshd"), (True, f"rm -r /etc/meshd/{NET}")):
+    for has_other_net, last_step in ((False, "stop meshd ingress"), (True, f"rm -r /etc/meshd/{NET}")):
         if has_other_net:
             sandbox.write(f"{blank.prefix}/etc/meshd/other/meshd.conf", "")
         text = " ".join(blank.ok("--net", NET, "leave").split())

@@ -176,6 +176,20 @@ def test_only_rules_reachable_from_input_chain_open_port(shell, outputs, firewal
     assert output.startswith(firewall_fix or "open"), output
 
 
+@pytest.mark.parametrize("has_apt, hint", [("true", "apt install nsd"), ("false", "# Install nsd, or its")])
+def test_hints_name_apt_only_if_it_exists(shell, has_apt, hint):
+    assert shell(f"has_apt() {{ {has_apt}; }}; install_command nsd").startswith(hint)
+
+
+@pytest.mark.parametrize(
+    "is_yunohost, fix", [("true", "yunohost tools regen-conf"), ("false", "postconf -e")]
+)
+def test_fix_for_mx_loop_uses_the_tool_that_owns_main_cf(shell, is_yunohost, fix):
+    stubs = f"is_yunohost() {{ {is_yunohost}; }}; postfix_may_see_mx_loop() {{ :; }}"
+    output = shell(f"{stubs}; server_port=26; require_best_mx_transport")
+    assert "as a loop" in output and f"\n  {fix}" in output, output
+
+
 def test_certificate_must_be_intact_and_match_key(shell):
     code = """
     for name in a b; do

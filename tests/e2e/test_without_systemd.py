@@ -18,7 +18,7 @@ LUZ = "luz.example"
 BLOCKS = ("build", "users", "tinc", "monitor", "meshd", "ingress", "relay", "guard", "config", "web")
 
 NOT_DEBIAN = """
-rm -r /run/systemd /usr/local/bin/systemctl /usr/local/bin/journalctl /usr/local/bin/service
+rm -r /run/systemd /usr/local/bin/systemctl /usr/local/bin/journalctl
 for program in systemctl journalctl service dpkg-query apt-get; do
     ! path=$(command -v $program) || mount --bind /dev/null $path
 done

@@ -68,8 +68,9 @@ require_no_conflicting_package() {
 # install_postfix: installs missing packages. If Postfix is new, masks the default instance so it never
 # starts.
 install_postfix() {
-	if ! command -v dpkg-query >/dev/null; then
-		command -v postmap >/dev/null || die "Install these packages first: %s" "postfix postfix-lmdb"
+	if ! has_apt; then
+		postconf -m 2>/dev/null | grep -qx lmdb ||
+			die "Install these packages first: %s" "postfix postfix-lmdb"
 		return 0
 	fi
 	packages=$(installed_packages)

@@ -134,6 +134,14 @@ print_yunohost_change() {
 	echo "  yunohost tools regen-conf postfix --force"
 }
 
+print_best_mx_change() {
+	if is_yunohost; then
+		print_yunohost_change "$server_port"
+	else
+		ask_to_run "postconf -e 'best_mx_transport=$BEST_MX_TRANSPORT'; postfix reload"
+	fi
+}
+
 # --- Other servers ---
 
 # print_exim_change PORT: Exim freezes a message if the best MX resolves to its own address. "self = send"

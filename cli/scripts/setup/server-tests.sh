@@ -253,8 +253,8 @@ retest_mail_server() {
 require_best_mx_transport() {
 	postfix_may_see_mx_loop || return 0
 	[ "$(postconf -hx best_mx_transport 2>/dev/null)" = "$BEST_MX_TRANSPORT" ] ||
-		die "Your Postfix would bounce mail to your friends as a loop. To prevent that, run:
-			%s" "  postconf -e 'best_mx_transport=$BEST_MX_TRANSPORT'; postfix reload"
+		die "Your Postfix would bounce mail to your friends as a loop.
+			%s" "$(print_best_mx_change)"
 }
 
 # probe_domain: prints a domain, if any, that Postfix will resolve to our public address. An address literal

@@ -112,7 +112,10 @@ END
 }
 
 print_yunohost() {
+	info "If you have edited main.cf, YunoHost won't apply this setting until you regenerate that file.
+		See %s" "$datadir/doc/meshd/doc/how-to/yunohost.md"
 	begin_commands
+	has_sasl_plain || echo "  $(install_command libsasl2-modules)"
 	echo "  yunohost settings set email.smtp --args 'smtp_relay_enabled=1&smtp_relay_host=$HOST_ADDRESS&\
 smtp_relay_port=925&smtp_relay_user=mesh&smtp_relay_password=$password'"
 }
@@ -241,7 +244,7 @@ print_stalwart() {
 	print_other $CONTAINER_ADDRESS
 	info "These settings have not been tested with Stalwart. Note that it bans an address
 		after 35 unknown recipients in a day, which mail queued during an outage can trigger.
-		To prevent that, list your recipients in %s." "$etc/recipients"
+		To reduce the risk, list your recipients in %s." "$etc/recipients"
 }
 
 # --- Servers in containers ---

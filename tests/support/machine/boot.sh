@@ -20,7 +20,6 @@ mount -t tmpfs -o mode=0755 run /run
 mount -t tmpfs -o mode=0755 local /usr/local
 mkdir -p /run/systemd/system /run/lock /usr/local/bin /usr/local/sbin /usr/local/share /var/home
 cp "$here/systemctl" "$here/journalctl" /usr/local/bin
-ln -s systemctl /usr/local/bin/service
 install -D /dev/null /run/systemd/timesync/synchronized # systemd-timesyncd's flag file
 # NSD names a directory in /tmp after its process id, which repeats between sandboxes.
 mount -t tmpfs -o mode=1777 tmp /tmp
