@@ -47,6 +47,11 @@ foreach name : ['root_hints', 'root_key', 'postfix_config_dir', 'postfix_command
     'bind_config_file', 'bind_zone_dir', 'powerdns_config_dir', 'powerdns_zone_dir']
   paths += {name: get_option(name)}
 endforeach
+foreach name : ['root_hints', 'root_key']
+  if not import('fs').exists(paths[name])
+    warning('meshd needs @0@ at run time. Install it, or pass -D@1@=PATH.'.format(paths[name], name))
+  endif
+endforeach
 
 subdir('proto')
 subdir('store')
