@@ -189,6 +189,7 @@ class ImageMember(Member):
         super().__init__(world, name, number, root)
         self.engine = engine
         self.answers |= {"Which one do you use?": self.server, "Paths to your mail server": "none"}
+        self.answers["Which domains"] = self.domain  # the image has no default to offer
         self._image = image
         shutil.copy(SOURCE / "compose.yaml", self.path("/root"))
 

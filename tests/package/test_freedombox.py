@@ -15,9 +15,9 @@ import uuid
 
 import pytest
 
-from tests.package.member import SECONDS, Member, records_in
+from tests.package.member import SECONDS, Member
 from tests.package.system import allow_network_sysctls
-from tests.support import dnssec, sandbox, smtp
+from tests.support import dns_table, dnssec, sandbox, smtp
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, World, add_address, provider_hostname
 
@@ -94,6 +94,12 @@ def vps(world):
     return world.members["vps"]
 
 
+def publish_records(world, relay):
+    table = world.members["box"].type_until("meshctl dns", f" A {relay.public}")
+    world.set_zone(DOMAIN, dns_table.apply(world.zones[DOMAIN], table, DOMAIN))
+    world.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
+
+
 def compose(sender, recipient, subject, body="Hello!"):
     return (
         f"From: {sender}\r\nTo: {recipient}\r\nSubject: {subject}\r\nDate: {email.utils.formatdate()}\r\n"
@@ -165,7 +171,7 @@ def test_joins_relay(box, vps):
 
 
 def test_receives_through_relay(world, box, vps):
-    world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", ". MX 5")))
+    publish_records(world, vps)
     box.type("meshctl check")
     check_inbound(world, vps, "through the VPS")
     box.type_until("meshctl check", "mail is arriving")
@@ -175,15 +181,12 @@ def test_behind_its_own_relay(world, box, vps):
     box.type("meshctl setup relay", "Done.")
     assert box.sh("meshctl config get home").split() == ["localhost", "26"]
     assert "freedombox" not in box.sh("meshctl domain list")
-    world.add_records(DOMAIN, *records_in(box.type_until("meshctl status", f" A {box.public}")))
+    publish_records(world, box)
     check_inbound(world, box, "through its own relay")
     check_inbound(world, vps, "to the new port")
 
 
 def test_sends_through_exit(world, box):
-    record = re.search(r"\S+ TXT .*", box.sh("meshctl setup outbound --yes", check=False))[0]
-    world.set_zone(DOMAIN, world.zones[DOMAIN].replace(OLD_SPF, f"{record}\n"))
-    world.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     settings = re.split(r"run:\n", box.type("meshctl setup outbound", "relayhost"))[-1]
     for line in re.findall(r"^  (\S.*)$", settings.partition("Finally,")[0], re.M):
         box.run_long(line)

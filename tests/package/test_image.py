@@ -14,8 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, records_in, step
-from tests.support import dnssec, sandbox
+from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, step
+from tests.support import dns_table, dnssec, sandbox
 from tests.support.build import SOURCE
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -98,10 +98,10 @@ class InFront:
 
     def test_the_printed_change_puts_the_relay_in_front(self, world, eva, paz):
         eva.type("meshctl setup relay", "Done.")
-        output = paz.type_until("meshctl status", ". MX 50 ", f" A {eva.public}")
-        world.set_zone(paz.domain, "\n".join(records_in(output)))
-        paz.type_until("meshctl status", "mail is arriving")
+        output = paz.type_until("meshctl dns", "missing @ MX ", f" A {eva.public}")
+        world.set_zone(paz.domain, dns_table.apply("", output, paz.domain))
         world.mail.deliver("marta@eva.example", "marta@paz.example")
+        paz.type_until("meshctl status", "mail is arriving")
 
     def test_local_server_reaches_friend_whose_only_mx_is_local_relay(self, eva, paz):
         eva.sh(f"echo 'Subject: from eva' | {eva.sendmail} -f marta@eva.example marta@paz.example")
