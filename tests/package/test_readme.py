@@ -244,7 +244,7 @@ def test_move_the_mx(friends):
 
 def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
     for member in friends.members.values():
-        member.type("meshctl doctor", "found no problems")
+        assert member.type_until("meshctl check", "has no TLSA record").count("Problem:") == 1
         friends.set_zone(member.domain, friends.zones[member.domain].replace("@ MX 10 mail\n", ""))
     for member in friends.members.values():
         verified = rf"Verified TLS connection established to \w+\.{POOL}\[{member.public}\]"
@@ -253,6 +253,7 @@ def test_without_the_old_mx_the_sender_verifies_the_relays(friends):
             lambda: re.search(verified, friends.external.read("/var/log/mail.log")),
             SECONDS,
         )
+        member.type_until("meshctl check; meshctl doctor", "found no problems")
     friends.wait_for_all_mail()
 
 
