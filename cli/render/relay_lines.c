@@ -125,7 +125,7 @@ void print_queue_lifetimes(FILE *out, const json_t *view)
 		if (has_any)
 			fputs(", ", out);
 		else
-			fprintf(out, "%s: ", _("Queue lifetime"));
+			fprintf(out, "\n%s: ", _("Queue lifetime"));
 		fprintf(out, "%s %s", member_label(relay).text, age_text(lifetime_s).text);
 		has_any = true;
 	}
