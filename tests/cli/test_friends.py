@@ -33,6 +33,16 @@ def test_friend_add_asks_for_consent(server, key_line_of, answer, is_allowed):
     assert server.read("friends").split()[4:] == ["allowed"] * is_allowed
 
 
+@pytest.mark.parametrize("domains", ["", "luz.example\n"])
+def test_a_relay_asks_for_consent_only_if_it_has_mail(server, key_line_of, domains):
+    server.append("meshd.conf", "public_address 8.8.8.8\nrelay yes\nhome localhost 26\n")
+    server.append("domains", domains)
+    line = key_line_of("ana")
+    with Terminal([server.meshctl, "--prefix", server.prefix, "friend", "add", line]) as terminal:
+        terminal.type("y\n")
+        assert ("[y/N]" in terminal.read_until("is now your friend")) == bool(domains)
+
+
 def test_consent_changes_only_on_request(server, key_line_of):
     def is_allowed():
         return json.loads(server.ok("--json", "friend", "list"))["friends"][0]["is_allowed"]

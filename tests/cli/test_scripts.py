@@ -7,6 +7,7 @@ import pytest
 
 from tests.cli.server import NET
 from tests.cli.test_i18n import run_lib
+from tests.support.terminal import Terminal
 
 
 def run_script(text):
@@ -90,6 +91,19 @@ def test_setup_applies_confirmed_changes(server, marker, options, answer):
     assert server.ok("setup", "publisher", *options, stdin=answer).count("apt-get install x") == 1
     assert marker.exists()
     assert server.ok("setup", "publisher") == "No changes are needed.\n"
+
+
+def test_skipping_the_alert_address_does_not_confirm_the_plan(server):
+    marker = server.prefix / "marker"
+    server.stub_script("setup/outbound.sh", f'! plan_change "Use an exit." || touch {marker}\nfinish\n')
+    fake_root(server)
+    command = [server.meshctl, "--prefix", server.prefix, "setup", "outbound"]
+    with Terminal(command, MESHD_SHARE=server.share) as terminal:
+        terminal.read_until("for alerts:")
+        terminal.type("\n")
+        terminal.read_until("[y/N]")
+        terminal.type("\n")
+        assert terminal.wait() != 0 and not marker.exists()
 
 
 def test_replaces_file_atomically_preserving_mode_and_symlink(blank):

@@ -45,7 +45,7 @@ static void counts_relays_forgotten_with_the_state(void **state)
 	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
 	cluster_restart(LUZ);
 	cluster_run(120);
-	assert_true(is_reported());
+	assert_diagnosis("relays_not_connected luz.test 2");
 }
 
 static void ignores_friends_who_were_just_added(void **state)

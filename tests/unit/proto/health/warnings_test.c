@@ -559,6 +559,7 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "queued", true},
 	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "no_smarthost", false},
 	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "login", false},
+	        {FINDING_SMARTHOST_DOWN, FINDING_OUTBOUND_STUCK, "login", true},
 	        {FINDING_SPF_LACKS_EXIT, FINDING_OUTBOUND_DELAYED, "held", false},
 	        {FINDING_OFFLINE, FINDING_OUTBOUND_DELAYED, "held", false},
 	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, NULL, false},
