@@ -101,6 +101,7 @@ def luz_changes_her_mx(community):
     community.wait_for_status("luz", "mail is arriving")
     community.wait_for_status("luz", f"only the backup MX for {LUZ}")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    wait_until("meshd sees the change", lambda: "backup MX" not in community["luz"].sh("meshctl check"))
     community.mail.deliver(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
     community.run("luz", "meshctl status")
 
