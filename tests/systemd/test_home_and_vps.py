@@ -165,7 +165,7 @@ def test_both_are_healthy_within_the_limits(story):
     assert commands <= 8 and questions <= 7 and words <= 700
     assert story.executed == step(STORY)
     assert step("## Quick start", "README.md") == [each for each in story.executed if "meshctl" in each[1]]
-    story.wait_until_green("home", "mail is arriving")
+    assert "setup outbound" not in story.wait_until_green("home", "mail is arriving", "meshctl check")
     story.wait_until_green("vps", "relaying for friends")
 
 

@@ -330,5 +330,5 @@ print_smarthost_lines() {
 		;;
 	esac
 	info "Finally, send a message to another provider and check the result with:
-		  meshctl status"
+		  meshctl check"
 }
