@@ -65,12 +65,16 @@ require_no_conflicting_package() {
 		To keep it, use the container image instead: see %s" "$package" "$pattern" "$IMAGE_MANUAL"
 }
 
+# has_postfix_with_lmdb: assumes LMDB support if postconf cannot tell, as when there is no default main.cf.
+has_postfix_with_lmdb() {
+	command -v postmap >/dev/null && { postconf -m 2>/dev/null || echo lmdb; } | grep -qx lmdb
+}
+
 # install_postfix: installs missing packages. If Postfix is new, masks the default instance so it never
 # starts.
 install_postfix() {
 	if ! has_apt; then
-		postconf -m 2>/dev/null | grep -qx lmdb ||
-			die "Install these packages first: %s" "postfix postfix-lmdb"
+		has_postfix_with_lmdb || die "Install these packages first: %s" "postfix postfix-lmdb"
 		return 0
 	fi
 	packages=$(installed_packages)
