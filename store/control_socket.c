@@ -13,7 +13,10 @@
 
 enum { RESPONSE_SIZE_MAX = 128 * 1024 * 1024 }; /* a `members` response can cover 64 MiB of cards */
 
-/* Returns a connected socket, or -1 with errno set. */
+/*
+ * Returns a connected socket, or -1 with errno set. Because it has timeouts, calls on it can fail with EINTR
+ * even without a signal handler: after SIGCONT, or when the kernel frees the io_uring of a closed libuv loop.
+ */
 static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -30,8 +33,10 @@ static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
 		return -1;
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-	if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
-		return fd;
+	do {
+		if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
+			return fd;
+	} while (errno == EINTR);
 	error = errno;
 	close(fd);
 	errno = error;
@@ -68,8 +73,11 @@ struct response_reader {
 static size_t read_response(void *buffer, size_t size, void *context)
 {
 	struct response_reader *reader = context;
-	ssize_t length = read(reader->fd, buffer, size);
+	ssize_t length;
 
+	do {
+		length = read(reader->fd, buffer, size);
+	} while (length < 0 && errno == EINTR);
 	if (length < 0)
 		reader->error = errno == EAGAIN ? ETIMEDOUT : errno;
 	else

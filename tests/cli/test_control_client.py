@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl against a missing or fake meshd."""
 
+import os
+import signal
 import subprocess
 
 import pytest
 
 from tests.cli.server import EXIT_NO_DAEMON
+from tests.support.sandbox import read, wait_until
 
 
 @pytest.mark.parametrize(
@@ -23,6 +26,19 @@ def test_watch_keeps_running_without_meshd(server):
 
 def test_empty_reply_counts_as_no_meshd(server, daemon):
     server.fails("status", status=EXIT_NO_DAEMON)
+
+
+def test_an_interrupted_read_is_retried(server, daemon):
+    daemon.shutdown()  # this test answers by hand
+    with subprocess.Popen([server.meshctl, "--prefix", server.prefix, "log"]) as meshctl:
+        with daemon.socket.accept()[0] as connection:
+            connection.recv(4096)
+            wait_until("it waits for the reply", lambda: ") S " in read(f"/proc/{meshctl.pid}/stat"))
+            meshctl.send_signal(signal.SIGSTOP)
+            os.waitpid(meshctl.pid, os.WUNTRACED)
+            connection.sendall(b'{"result": []}\n')
+            meshctl.send_signal(signal.SIGCONT)
+    assert meshctl.returncode == 0
 
 
 def test_request_is_one_line_of_json(server, daemon):
