@@ -48,6 +48,7 @@ EXCEPTIONS = (
         {"ns_misleads", "pool_relays_missing", "no_path_to_publishers"},
         "The only publisher has blocked the home, which loses its place in the pool as well as a friend.",
     ),
+    ({"relay_fails"}, {"relay_withdrawn"}, "Both relays are broken, and the publisher withdraws one."),
     ({"client_hidden_by_proxy"}, {"open_relay"}, "An open relay is never hidden."),
     ({"friend_left"}, {"ns_faulty"}, "The forgotten NS record needs a fix of its own, in the parent zone."),
     (
