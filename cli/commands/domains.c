@@ -135,10 +135,25 @@ static bool may_claim(const struct cli *cli)
 	return is_good;
 }
 
+/* Relays look up the recipient's domain as the sender spelled it, and know only its ASCII form. */
+static void warn_if_internationalized(const char *domain)
+{
+	if (strncmp(domain, "xn--", strlen("xn--")) != 0 && strstr(domain, ".xn--") == NULL)
+		return;
+	fprintf(stderr,
+	        _("Warning: %s is an internationalized domain (IDN).\n"
+	          "Relays accept its mail only if the sender uses this xn-- spelling. Mail to the\n"
+	          "Unicode spelling, which Gmail reportedly sends, is deferred until it bounces,\n"
+	          "and status does not report it. To receive that mail, keep an MX record that\n"
+	          "points directly to your mail server.\n"),
+	        domain);
+}
+
 static bool add_domain(struct edit *edit, const char *domain)
 {
 	if (find_route(&edit->config.settings, domain) != NULL)
 		return fail_routed(domain);
+	warn_if_internationalized(domain);
 	edit_line(edit, FILE_DOMAINS, 0, domain, domain);
 	return true;
 }

@@ -33,6 +33,13 @@ def test_one_invalid_domain_aborts_whole_add(server, domain, reason):
     assert server.read("domains") == ""
 
 
+def test_warns_about_each_internationalized_domain(server):
+    internationalized = ["xn--and-6ma2c.example", "correo.XN--and-6ma2c.example", "luz.xn--p1ai"]
+    output = server.ok("domain", "add", "luz.example", "axn--b.example", *internationalized)
+    warned = [line.split()[1] for line in output.splitlines() if "(IDN)" in line]
+    assert warned == [domain.lower() for domain in internationalized]
+
+
 def test_pool_cannot_be_added_as_domain(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
     assert "cannot have mailboxes" in server.refuses("domain", "add", "mx.libre.example")
