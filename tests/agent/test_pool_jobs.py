@@ -223,6 +223,18 @@ def test_dane_needs_a_signed_mx_set_and_a_signed_tlsa_record(net, job):
         ]
 
 
+@pytest.mark.parametrize(
+    "records, name, local",
+    [("", DOMAIN, None), (MX, f"mail.{DOMAIN}", "@ MX 5 @")],
+    ids=["domain-without-mx", "resolver-with-its-own-unsigned-copy"],
+)
+def test_dane_is_seen_as_senders_see_it(net, job, records, name, local):
+    key, records = Key(), f"{records}\n_25._tcp.{name}. TLSA 3 1 1 {'ab' * 32}"
+    host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}", is_parent_signed=True, key=key)
+    net.cache = [Zone(DOMAIN, local)] if local else []
+    assert job("dane-lookup", domains=[DOMAIN])["answers"][0]["hosts"] == [{"name": name, "has_tlsa": True}]
+
+
 def test_lame_server_does_not_make_the_parent_unsigned(net, pool_dnssec):
     net.tamper[REGISTRY] = without_authority
     assert pool_dnssec()["status"] == "unknown"

@@ -61,6 +61,26 @@ struct tlsa_set dns_read_tlsa(const ldns_pkt *response)
 	return set;
 }
 
+/*
+ * Like dns_validate(), but if the result is inconclusive, asks the name servers instead of the resolver. Some
+ * resolvers answer for the operator's own domains themselves, without signatures, as YunoHost's does.
+ */
+static enum dns_security validate_public(
+        struct dns_validator *validator, const char *name, ldns_rr_type type, ldns_pkt **response)
+{
+	enum dns_security security = dns_validate(validator, name, type, response);
+	struct dns_client client = *validator->client;
+	struct dns_validator direct;
+
+	if (security == DNS_SECURE || security == DNS_INSECURE)
+		return security;
+	client.resolver_count = 0;
+	dns_validator_init(&direct, &client, NULL);
+	security = dns_validate(&direct, name, type, response);
+	dns_validator_fini(&direct);
+	return security;
+}
+
 struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zone, const char *host)
 {
 	struct tlsa_set set = {.status = TLSA_NONE};
@@ -69,7 +89,7 @@ struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zo
 	ldns_pkt *response;
 
 	dns_validator_init(&validator, client, zone);
-	security = dns_validate(&validator, dns_tlsa_name(host).text, LDNS_RR_TYPE_TLSA, &response);
+	security = validate_public(&validator, dns_tlsa_name(host).text, LDNS_RR_TYPE_TLSA, &response);
 	if (security == DNS_SECURE) {
 		set = dns_read_tlsa(response);
 		set.status = set.count > 0 || set.has_others ? TLSA_VALIDATED : TLSA_NONE;
@@ -86,6 +106,9 @@ struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zo
 
 static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 {
+	/* Without MX records, senders use the domain itself, with its TLSA records (RFC 7672 2.2.2). */
+	if (dns_find_record(records, NULL, LDNS_RR_TYPE_MX) == NULL)
+		memcpy(answer->hosts[answer->host_count++].name, answer->domain, sizeof answer->domain);
 	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && answer->host_count < DANE_HOSTS_MAX; i++) {
 		const ldns_rr *record = ldns_rr_list_rr(records, i);
 		char *name = answer->hosts[answer->host_count].name;
@@ -102,7 +125,7 @@ static bool look_up_host(struct dns_validator *validator, struct dane_host *host
 {
 	ldns_pkt *response;
 	enum dns_security security =
-	        dns_validate(validator, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA, &response);
+	        validate_public(validator, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA, &response);
 
 	host->has_tlsa = security == DNS_SECURE &&
 	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;
@@ -113,7 +136,7 @@ static bool look_up_host(struct dns_validator *validator, struct dane_host *host
 static enum dane_status look_up_domain(struct dns_validator *validator, struct dane_answer *answer)
 {
 	ldns_pkt *response;
-	enum dns_security security = dns_validate(validator, answer->domain, LDNS_RR_TYPE_MX, &response);
+	enum dns_security security = validate_public(validator, answer->domain, LDNS_RR_TYPE_MX, &response);
 
 	if (security == DNS_SECURE)
 		read_hosts(ldns_pkt_answer(response), answer);
