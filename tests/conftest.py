@@ -14,8 +14,10 @@ import pytest
 
 pytest.register_assert_rewrite("tests.support", "tests.e2e.scenario", "tests.e2e.operator", "tests.hosts")
 
-from tests.support import runner  # noqa: E402
+from tests.support import runner, sandbox  # noqa: E402
 from tests.support.build import SOURCE, Build  # noqa: E402
+from tests.support.machine import Machine  # noqa: E402
+from tests.support.skipping_clock import SkippingClock  # noqa: E402
 
 
 def pytest_addoption(parser):
@@ -61,3 +63,10 @@ def pytest_collection_modifyitems(config, items):
 def build(pytestconfig):
     """The programs under test."""
     return Build(pytestconfig.getoption("--build"))
+
+
+@pytest.fixture(scope="session")
+def fast_clock(build):
+    """Puts the sandbox's machines and wait_until() on a SkippingClock."""
+    sandbox.clock = SkippingClock(build)
+    Machine.boot_hooks.append(sandbox.clock.install)

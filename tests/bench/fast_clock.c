@@ -24,11 +24,13 @@ enum { SECOND_NS = 1000 * 1000 * 1000 };
 
 /* The contents of /etc/fast-clock, which change while the processes run. */
 struct setting {
-	int64_t since_ns; /* on the real CLOCK_MONOTONIC */
-	int64_t speed;    /* 1 is normal speed */
+	int64_t since_ns;   /* when `speed` took effect, on the real CLOCK_MONOTONIC */
+	int64_t speed;      /* 1 is normal speed */
+	int64_t skipped_ns; /* the sum of all jumps forward */
+	int64_t top_speed;  /* including jumps; event loops wake early enough for this speed */
 };
 
-static const struct setting usual = {.speed = 1};
+static const struct setting usual = {.speed = 1, .top_speed = 1};
 static const volatile struct setting *setting = &usual;
 static int64_t job_ahead_ns;
 
@@ -44,12 +46,16 @@ static int64_t real_ns(clockid_t clock)
 
 static int64_t ahead_ns(void)
 {
-	return job_ahead_ns + (setting->speed - 1) * (real_ns(CLOCK_MONOTONIC) - setting->since_ns);
+	int64_t gained_ns = (setting->speed - 1) * (real_ns(CLOCK_MONOTONIC) - setting->since_ns);
+
+	return job_ahead_ns + setting->skipped_ns + gained_ns;
 }
 
 static int shortened_ms(int timeout_ms)
 {
-	return timeout_ms <= 0 ? timeout_ms : (int)((timeout_ms + setting->speed - 1) / setting->speed);
+	int64_t speed = setting->top_speed;
+
+	return timeout_ms <= 0 ? timeout_ms : (int)((timeout_ms + speed - 1) / speed);
 }
 
 /* glibc passes the arguments of main() to constructors. */

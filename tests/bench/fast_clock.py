@@ -2,27 +2,32 @@
 """An accelerated clock shared by several test machines. See fast_clock.c for what it affects."""
 
 import contextlib
+import ctypes
+import mmap
 import os
 import shutil
 import signal
-import struct
 import time
 
 from tests.bench.usage import processes_of
 from tests.support import sandbox
 
 _SETTING, _LIBRARY = f"{sandbox.SCRATCH}/fast-clock", f"{sandbox.SCRATCH}/fast_clock.so"
-_FORMAT = "qq"  # struct setting
 
 
-class FastClock:
-    """Runs at the usual speed until speed_up()."""
+class _Setting(ctypes.Structure):
+    _fields_ = [(name, ctypes.c_int64) for name in ("since_ns", "speed", "skipped_ns", "top_speed")]
+
+
+class SharedClock:
+    """`setting` is the library's struct setting, in memory that all its processes share."""
 
     def __init__(self, build):
-        self.speed, self._machines = 1, []
+        self._machines = []
         shutil.copy(build.path("tests/bench/fast_clock.so"), _LIBRARY)
-        with open(_SETTING, "wb") as file:
-            file.write(struct.pack(_FORMAT, 0, 1))
+        with open(_SETTING, "w+b", buffering=0) as file:
+            file.write(_Setting(speed=1, top_speed=1))
+            self.setting = _Setting.from_buffer(mmap.mmap(file.fileno(), 0))
 
     def install(self, machine):
         """Applies to the processes that start from now on."""
@@ -30,12 +35,19 @@ class FastClock:
         machine.write("/etc/ld.so.preload", f"{_LIBRARY}\n")
         self._machines.append(machine)
 
+
+class FastClock(SharedClock):
+    """Runs at the usual speed until speed_up()."""
+
+    @property
+    def speed(self):
+        return self.setting.speed
+
     def speed_up(self, speed):
         """Call only once. Stopping the processes also interrupts any long waits in progress."""
-        self.speed = speed
         self._signal_all(signal.SIGSTOP)
-        with open(_SETTING, "r+b") as file:
-            file.write(struct.pack(_FORMAT, time.monotonic_ns(), speed))
+        self.setting.since_ns = time.monotonic_ns()
+        self.setting.speed = self.setting.top_speed = speed
         self._signal_all(signal.SIGCONT)
 
     def _signal_all(self, number):

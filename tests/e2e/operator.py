@@ -17,8 +17,8 @@ import dataclasses
 import itertools
 import json
 import re
-import time
 
+from tests.support import sandbox
 from tests.support.community import SECONDS, with_yes_flag, finding_names
 from tests.support.remedy import fix_commands, refers_to_doctor, steps_in
 from tests.support.sandbox import wait_until
@@ -154,11 +154,11 @@ class Operator:
 
     def _check_if_due(self, name):
         """Runs `meshctl check` if it is due. Returns whether it ran."""
-        if time.monotonic() < self._next_check:
+        if sandbox.clock.monotonic() < self._next_check:
             return False
         self._community[name].sh("meshctl check", check=False)
         pause = CHECK_PAUSES_SECONDS[min(self._check_count, len(CHECK_PAUSES_SECONDS) - 1)]
-        self._check_count, self._next_check = self._check_count + 1, time.monotonic() + pause
+        self._check_count, self._next_check = self._check_count + 1, sandbox.clock.monotonic() + pause
         return True
 
     def _is_actionable(self, finding):
@@ -185,7 +185,7 @@ class Operator:
             problems = self._problems(name, tolerated)
             if problems and self._check_if_due(name):
                 problems = self._problems(name, tolerated)
-            if problems and time.monotonic() >= self._next_remedy:
+            if problems and sandbox.clock.monotonic() >= self._next_remedy:
                 self._follow_next_remedy(name, tolerated)
             assert not problems, problems
             assert not self._problems("luz", TOLERATED)
@@ -198,7 +198,7 @@ class Operator:
     # --- following a remedy ---
 
     def _follow_next_remedy(self, name, tolerated):
-        self._next_remedy = time.monotonic() + REMEDY_PAUSE_SECONDS
+        self._next_remedy = sandbox.clock.monotonic() + REMEDY_PAUSE_SECONDS
         first = next(filter(self._is_actionable, self._problems(name, tolerated, as_root=True)), None)
         if first and self._is_new(first):
             self._follow(name, first)
@@ -220,10 +220,10 @@ class Operator:
             for addressee, command in itertools.product(self._addressees(name, prose), commands):
                 has_acted |= addressee not in self.gone and self._run_command(name, addressee, command)
         if has_acted:
-            self._check_count, self._next_check = 0, time.monotonic() + SETTLING_SECONDS
+            self._check_count, self._next_check = 0, sandbox.clock.monotonic() + SETTLING_SECONDS
         else:
             self._followed.pop()  # the doctor may know more later
-            self._next_remedy = time.monotonic() + DOCTOR_PAUSE_SECONDS
+            self._next_remedy = sandbox.clock.monotonic() + DOCTOR_PAUSE_SECONDS
 
     def _set_records(self, remedy):
         records = re.findall(r"^  (\S+)\. MX (.*)$", remedy, re.M)

@@ -39,6 +39,7 @@ def _join_network(namespace):
 class Machine:
     """`name` is a short label for reports. `host` is the FQDN; its first label is the kernel host name."""
 
+    boot_hooks = []  # called with each new machine in this sandbox, before it starts a service
     _network_pid = None  # see share_network()
 
     def __init__(self, name, host):
@@ -51,6 +52,8 @@ class Machine:
         self.run(f"{SCRIPTS}/boot.sh", self.directory, host)
         login = f'#!/bin/sh\nexec {shlex.join(self._prefix())} "${{@:-sh}}"\n'
         sandbox.write(f"{sandbox.SCRATCH}/at-{name}", login, 0o755)
+        for hook in self.boot_hooks:
+            hook(self)
 
     def _has_namespaces(self):
         return sandbox.read(f"/proc/{self.pid}/comm") == "sleep\n"

@@ -21,6 +21,8 @@ SCRATCH = "/dev/shm/sandbox"  # in memory, world-readable, and private to the sa
 WAIT_SECONDS = 120  # default limit of wait_until(); generous, since it only matters when a test fails
 COMMAND_SECONDS = 300
 
+clock = time  # the machines' monotonic() and sleep(); the `fast_clock` fixture replaces it
+
 _NEW_NAMESPACES = 0x20000000 | 0x00020000 | 0x40000000 | 0x04000000  # CLONE_NEWPID, NEWNS, NEWNET, NEWUTS
 _NEW_USER_NAMESPACE = 0x10000000
 _PR_SET_PDEATHSIG = 1
@@ -174,9 +176,9 @@ def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
     the sentence "waiting until ...".
     """
     __tracebackhide__ = True
-    deadline = time.monotonic() + seconds
+    deadline = clock.monotonic() + seconds
     while True:
-        is_last_try = time.monotonic() > deadline
+        is_last_try = clock.monotonic() > deadline
         seen = ""
         try:
             if result := predicate():
@@ -185,7 +187,7 @@ def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
             seen = f": {error}"
         if is_last_try:
             raise AssertionError(f"timed out after {seconds} s waiting until {what}{seen}")
-        time.sleep(interval)
+        clock.sleep(interval)
 
 
 # --- diagnostics ---

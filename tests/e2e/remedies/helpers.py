@@ -123,6 +123,12 @@ def nsd_zone(name, file, *options):
     return "".join(f"{line}\n" for line in ("zone:", f"name: {name}", f"zonefile: {file}", *options))
 
 
+def write_zone(machine, path, zone):
+    """Dates the file by the machine's clock, because NSD ignores one that is older than its last transfer."""
+    machine.write(path, zone)
+    machine.sh(f'touch -d "$(date -Ins)" {path}')
+
+
 def dump_pool(publisher):
     """Returns the zone of a publisher's meshd, as a zone file."""
     return publisher.sh(f"dig -p 42 @127.0.0.1 {POOL} AXFR +onesoa")

@@ -5,12 +5,12 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone, write_zone
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.world import EXTERNAL, NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 
 def block_outbound_port_25(machine):
@@ -72,7 +72,7 @@ def test_name_server_substitutes_its_address_for_relays(community, operator):
     secondary, mx = community.external, community.mx("luz")
     address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
     zone = re.sub(address_record, rf"\g<1>{EXTERNAL}", dump_pool(community["ana"]), flags=re.M)
-    secondary.write("/etc/nsd/forged", zone)
+    write_zone(secondary, "/etc/nsd/forged", zone)
     secondary.write("/etc/nsd/nsd.conf.d/pool.conf", nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
     community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")

@@ -10,7 +10,7 @@ from tests.support.community import RELAY, RELAY_CONFIG, with_yes_flag
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, pings
 
-pytestmark = pytest.mark.sandbox(seconds=450)
+pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.usefixtures("fast_clock")]
 
 TINC = f"/etc/tinc/{NET}"
 

@@ -12,7 +12,7 @@ from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL_PARENT, REGISTRAR, RESOLVER
 
-pytestmark = pytest.mark.sandbox(seconds=210)
+pytestmark = [pytest.mark.sandbox(seconds=210), pytest.mark.usefixtures("fast_clock")]
 
 OUTSIDE = "mail.outside.example"  # the external sender's machine
 

@@ -5,12 +5,12 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import delete_record, dump_pool, leave, nsd_zone
+from tests.e2e.remedies.helpers import delete_record, dump_pool, leave, nsd_zone, write_zone
 from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.support import sandbox
 from tests.support.world import NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=480), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=480), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 NSD_CONF = "/etc/nsd/nsd.conf.d/meshd.conf"
 
@@ -45,7 +45,7 @@ def test_name_server_serves_handwritten_zone(community, operator):
     """The usual date-based serial is higher than meshd's, which is a Unix timestamp."""
     ana = community["ana"]
     zone = f"$ORIGIN {POOL}.\n$TTL 60\n@ SOA a b 2026122201 60 30 2419200 5\n@ NS a\na A {ana.public}\n"
-    ana.write("/etc/nsd/by-hand", zone)
+    write_zone(ana, "/etc/nsd/by-hand", zone)
     ana.write(NSD_CONF, nsd_zone(POOL, "/etc/nsd/by-hand"))
     ana.sh("systemctl restart nsd")
     operator.repair("luz")
@@ -88,7 +88,7 @@ def test_a_relay_and_publisher_is_unplugged(community, one_fault):
 @pytest.mark.remedy("own_ns_faulty/no_transfer")
 def test_a_name_server_no_longer_transfers_the_zone(community, operator):
     rosa = community["rosa"]
-    rosa.write("/etc/nsd/old", dump_pool(rosa))
+    write_zone(rosa, "/etc/nsd/old", dump_pool(rosa))
     rosa.write(NSD_CONF, nsd_zone(POOL, "/etc/nsd/old"))
     rosa.sh(f"systemctl restart nsd meshd@{NET}")
     operator.repair("rosa")

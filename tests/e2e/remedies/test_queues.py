@@ -10,7 +10,7 @@ from tests.support.community import SECONDS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 
-pytestmark = pytest.mark.sandbox(seconds=300)
+pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.usefixtures("fast_clock")]
 
 END_OF_DATA = "smtpd_end_of_data_restrictions"
 QUOTA = 3  # messages

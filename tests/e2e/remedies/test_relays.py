@@ -10,7 +10,7 @@ from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET
 
-pytestmark = [pytest.mark.sandbox(seconds=260), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=260), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.mark.remedy("no_relay_offered")

@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone
+from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone, write_zone
 from tests.support.world import EXTERNAL, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/pool"
 
@@ -26,7 +26,7 @@ def test_a_secondary_no_longer_transfers_the_zone(community, operator):
         )
         secondary.sh("systemctl restart nsd")
 
-    secondary.write(SECONDARY_ZONE, dump_pool(ana))
+    write_zone(secondary, SECONDARY_ZONE, dump_pool(ana))
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, SECONDARY_ZONE))
     secondary.sh("systemctl restart nsd")
     community.add_records(POOL_PARENT, f"{POOL}. NS mail.outside.example.")
@@ -39,7 +39,7 @@ def test_secondary_returns_unknown_address(community, operator):
     secondary, mx = community.external, community.mx("luz")
     address_record = rf"^({mx}\.\s+\d+\s+IN\s+A\s+).*"
     zone = re.sub(address_record, r"\g<1>203.0.113.66", dump_pool(community["ana"]), flags=re.M)
-    secondary.write("/etc/nsd/forged", zone)
+    write_zone(secondary, "/etc/nsd/forged", zone)
     secondary.write(SECONDARY_CONF, nsd_zone(POOL, "/etc/nsd/forged"))
     secondary.sh("systemctl restart nsd")
     operator.add_manual_step("ns_misleads", lambda finding: delete_record(community, finding))
