@@ -7,8 +7,13 @@ import subprocess
 
 import pytest
 
-from tests.cli.server import EXIT_NO_DAEMON
+from tests.cli.server import EXIT_NO_DAEMON, NET
+from tests.cli.test_screens import load
+from tests.support.control import ControlSocket
 from tests.support.sandbox import read, wait_until
+from tests.support.terminal import Terminal
+
+CLEAR_SCREEN = "\x1b[H\x1b[2J"
 
 
 @pytest.mark.parametrize(
@@ -18,10 +23,16 @@ def test_query_without_meshd_suggests_restart(server, command):
     assert "service restart meshd" in server.fails(*command.split(), status=EXIT_NO_DAEMON)
 
 
-def test_watch_keeps_running_without_meshd(server):
-    command = [server.meshctl, "--prefix", server.prefix, "status", "--watch"]
-    with pytest.raises(subprocess.TimeoutExpired):
-        subprocess.run(command, capture_output=True, timeout=2.5, check=False)
+def test_watch_redraws_the_status_as_meshd_starts_and_stops(server):
+    with Terminal([server.meshctl, "--prefix", server.prefix, "status", "--watch"]) as terminal:
+        output = terminal.read_until("service restart meshd")
+        with ControlSocket(server.prefix / "run/meshd" / NET) as daemon:
+            daemon.answer(load("status"))
+            output += terminal.read_until("mail is arriving at luz")
+        output += terminal.read_until("service restart meshd")
+        terminal.type("\x03")
+        assert terminal.wait() == -signal.SIGINT
+    assert output.startswith(CLEAR_SCREEN) and output.count(CLEAR_SCREEN) >= 3
 
 
 def test_empty_reply_counts_as_no_meshd(server, daemon):

@@ -6,7 +6,10 @@ import pty
 import select
 import subprocess
 import termios
+import time
 import tty
+
+SECONDS = 240  # how long to wait for the program's exit, or for a text while it keeps printing
 
 
 class Terminal:
@@ -29,7 +32,7 @@ class Terminal:
         os.close(self._leader)
 
     def wait(self):
-        return self._process.wait(240)
+        return self._process.wait(SECONDS)
 
     def type(self, keys):
         os.write(self._leader, keys.encode())
@@ -42,8 +45,9 @@ class Terminal:
         self.type(text)
 
     def read_until(self, end):
-        output = b""
+        output, deadline = b"", time.monotonic() + SECONDS
         while end.encode() not in output:
+            assert time.monotonic() < deadline, output
             assert select.select([self._leader], [], [], 60)[0], output
             output += os.read(self._leader, 65536)
         return output.decode()
