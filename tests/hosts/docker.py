@@ -35,8 +35,9 @@ case $* in
 *) echo "The fake docker does not implement: $*" >&2 && exit 64 ;;
 esac
 """
+# Each start gets a new mount namespace, because the same mount cannot be repeated in the machine's.
 _DAEMON = """echo 0 >{group}/cgroup.procs
-exec unshare --cgroup sh -c 'mount -t cgroup2 cgroup /sys/fs/cgroup &&
+exec unshare --cgroup --mount sh -c 'mount -t cgroup2 cgroup /sys/fs/cgroup &&
     exec dockerd --storage-driver vfs --data-root /run/docker-data --exec-opt native.cgroupdriver=cgroupfs'
 """
 _IMAGE = """mkdir /run/image && cd /run/image

@@ -152,6 +152,7 @@ class Container(Postfix):
         self._units += f" {unit}"
 
     def start(self):
+        self.machine.share_network(None)  # a restart of Docker has already ended the old container
         self.machine.sh(f"systemctl stop {self._units}")
         self.machine.share_network(self.engine.run(self.mappings))
         self.machine.sh(f"systemctl start {self._units}")

@@ -67,7 +67,7 @@ class Machine:
         return f"/proc/{self._network_pid or self.pid}/ns/net"
 
     def share_network(self, pid):
-        """Runs all later programs in the network namespace of `pid`, such as a container's."""
+        """Runs all later programs in the network of `pid`, such as a container's. None restores our own."""
         self._network_pid = pid
 
     def path(self, path):
