@@ -1,3 +1,7 @@
+# Plain `meson test` leaves the long simulation to dev/check --all.
+add_test_setup('quick', exclude_suites: 'long', is_default: true)
+add_test_setup('all')
+
 subdir('unit')
 subdir('dns')
 subdir('fuzz')

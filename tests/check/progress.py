@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Displays the progress of dev/check, based on the counters in each stage's log.
 
-On a terminal, a single line is updated every second. Otherwise, a line is printed every 30 seconds.
+On a terminal, a single line is updated every second. Otherwise, a line is printed every 30 seconds. Failed
+tests are named as they appear, in case the run never reaches its summary.
 """
 
 import contextlib
@@ -16,7 +17,7 @@ CLEAR_LINE = "\r\x1b[K"
 
 _COUNTER = re.compile(r"^\[? *(\d+)/(\d+)\]? ", re.M)  # ninja and meson test
 _PERCENT = re.compile(r"\[ *(\d+)%\]$", re.M)  # pytest
-_FAILURE = re.compile(r"::.* (?:FAILED|ERROR) +\[ *\d+%\]$|^ *\d+/\d+ .* (?:FAIL|ERROR|TIMEOUT) ", re.M)
+_FAILURE = re.compile(r"^.*::.* (?:FAILED|ERROR) +\[ *\d+%\]$|^ *\d+/\d+ .* (?:FAIL|ERROR|TIMEOUT) ", re.M)
 
 
 def describe(stage, log):
@@ -37,12 +38,16 @@ class Progress:
     def __init__(self):
         self._logs, self._lock = {}, threading.Lock()  # the path of each running stage's log
         self._began, self._is_terminal = time.monotonic(), sys.stdout.isatty()
+        self._shown_failures = set()
         threading.Thread(target=self._refresh_loop, daemon=True).start()
 
     def say(self, line):
         """Prints a line that the progress display will not overwrite."""
         with self._lock:
-            print(f"{CLEAR_LINE if self._is_terminal else ''}{line}", flush=True)
+            self._print(line)
+
+    def _print(self, line):
+        print(f"{CLEAR_LINE if self._is_terminal else ''}{line}", flush=True)
 
     @contextlib.contextmanager
     def watching(self, stage, log_path):
@@ -65,7 +70,12 @@ class Progress:
                     self._show()
 
     def _show(self):
-        stages = [describe(stage, path.read_text(errors="replace")) for stage, path in self._logs.items()]
+        logs = {stage: path.read_text(errors="replace") for stage, path in self._logs.items()}
+        failures = {f"{stage}: {line}" for stage, log in logs.items() for line in _FAILURE.findall(log)}
+        for failure in sorted(failures - self._shown_failures):
+            self._print(" ".join(failure.split()))
+        self._shown_failures |= failures
+        stages = [describe(stage, log) for stage, log in logs.items()]
         minutes, seconds = divmod(int(time.monotonic() - self._began), 60)
         line = f"[{minutes:2}:{seconds:02}]  {', '.join(stages)}"
         if self._is_terminal:

@@ -17,17 +17,20 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from importlib.util import find_spec
 from pathlib import Path
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from tests.check import journal  # noqa: E402
 from tests.check.progress import Progress  # noqa: E402
 from tests.support import changes, touched  # noqa: E402
 from tests.support.build import CORES, SOURCE  # noqa: E402
 
 OUTPUT = Path("build/check")
 GCC, SANITIZE = OUTPUT / "gcc", OUTPUT / "sanitize"
+FAILURE_LOG = OUTPUT / "failures.log"
 GCC_OPTIONS = ("-Ddebug=false",)
 SANITIZE_OPTIONS = (
     "-Db_sanitize=address,undefined",
@@ -48,6 +51,8 @@ LONG_STAGES = (
     "clang-tidy, musl, Chromium and Prometheus",
 )
 ENTER_SANDBOX = "from tests.support import sandbox; sandbox.enter()"
+END_WITH_US = ("setpriv", "--pdeathsig=TERM")  # tests must not outlive a run that is killed
+PYTEST = (sys.executable, "-B", "-m", "pytest")
 PYTEST_FOUND_NO_TEST = 5  # exit status
 MESSAGE_LINES, MESSAGE_COLUMNS = 6, 600  # limits for each failure message in the summary
 
@@ -62,8 +67,15 @@ def describe(problem):
     return f" ({problem.tag}){indented(lines)}"
 
 
+def read_log(stage):
+    return (OUTPUT / f"{stage}.log").read_text(errors="replace")
+
+
 class Check:
-    def __init__(self):
+    """With a Journal, it omits the tests that have already passed and records those that pass now."""
+
+    def __init__(self, earlier_results=None):
+        self._journal = earlier_results
         self.passes, self.failures, self.seconds = [], [], collections.Counter()
         self.stage_seconds, self.left_out = collections.Counter(), []
         self.progress = Progress()
@@ -88,7 +100,7 @@ class Check:
         """Installs all missing packages. Returns whether it succeeded."""
         if self.run("install", "dev/install-packages") == 0:
             return True
-        lines = (OUTPUT / "install.log").read_text(errors="replace").splitlines()[-MESSAGE_LINES:]
+        lines = read_log("install").splitlines()[-MESSAGE_LINES:]
         self.count(f"install, see {OUTPUT}/install.log{indented(lines)}", False)
         return False
 
@@ -98,41 +110,73 @@ class Check:
         setup = ("meson", "setup", directory, "--werror", *options)
         is_set_up = (directory / "build.ninja").exists() or self.run(stage, *setup, **tools) == 0
         is_built = is_set_up and self.run(stage, "ninja", "-k0", "-C", directory) == 0
-        log = re.sub(r"\x1b\[[\d;]*[mK]", "", (OUTPUT / f"{stage}.log").read_text(errors="replace"))
+        log = re.sub(r"\x1b\[[\d;]*[mK]", "", read_log(stage))
         errors = re.findall(r".*: (?:error:|fatal error:|ERROR:|undefined reference).*", log)[:MESSAGE_LINES]
         self.count(f"{stage}, see {OUTPUT}/{stage}.log{indented(errors)}", is_built)
         return is_built
 
-    def meson_test(self, stage, directory, *selection):
-        """Runs test programs. Each TAP line counts as a test, as does a program with no TAP output."""
-        record = directory / "meson-logs" / f"{stage}.json"
-        record.unlink(missing_ok=True)
-        options = ("--no-rebuild", "--print-errorlogs", f"--logbase={stage}", "--timeout-multiplier=5")
-        self.run(stage, "meson", "test", "-C", directory, *options, *selection)
-        if not record.exists() or not record.read_text():
-            self.count(f"{stage}: no tests ran, see {OUTPUT}/{stage}.log", False)
-            return
-        for program in map(json.loads, record.read_text().splitlines()):
-            title = f"{stage}: {program['name'].rpartition(':')[2].strip()}"
-            self.seconds[title] += program["duration"]
-            results = re.findall(r"^(ok|not ok)\b[ \d-]*(.*)", program.get("stdout", ""), re.MULTILINE)
-            for result, name in results:
-                self.count(f"{title}: {name}", result == "ok" and "# SKIP" not in name)
-            is_ok = program["result"] == "OK"
-            if not results or (not is_ok and all(result == "ok" for result, _ in results)):
-                self.count(f"{title}: {program['result']}", is_ok)
+    def _passed_earlier(self, stage):
+        """Counts and returns the tests of this stage that are in the journal."""
+        tests = journal.read(self._journal.path(stage)) if self._journal else []
+        if tests:
+            self.progress.say(f"{stage}: {len(tests)} passed earlier")
+        self.passes.extend(tests)
+        return tests
 
-    def pytest(self, stage, markers, *selection, is_short=False):
+    def meson_suite(self, stage, directory, suite):
+        """Runs the test programs of a suite, except for those that have already passed."""
+        tests = json.loads((directory / "meson-info/intro-tests.json").read_text())
+        names = [test["name"] for test in tests if any(each.endswith(f":{suite}") for each in test["suite"])]
+        assert names, f"{directory} has no suite {suite}"
+        passed = {test.partition(": ")[0] for test in self._passed_earlier(stage)}
+        if remaining := [name for name in names if name not in passed]:
+            self.meson_test(stage, directory, *remaining)
+
+    def meson_test(self, stage, directory, *names):
+        """Runs these test programs."""
+        logs, pattern = directory / "meson-logs", f"{stage}*.json"  # meson appends the setup's name
+        for record in logs.glob(pattern):
+            record.unlink()
+        options = ("--setup=all", "--no-rebuild", "--print-errorlogs", "--timeout-multiplier=5")
+        self.run(
+            stage, *END_WITH_US, "meson", "test", "-C", directory, f"--logbase={stage}", *options, *names
+        )
+        lines = [line for record in logs.glob(pattern) for line in record.read_text().splitlines()]
+        for line in lines:
+            self._count_program(stage, json.loads(line))
+        if len(lines) < len(names):
+            self.count(f"{stage}: {len(lines)} of {len(names)} programs ran, see {OUTPUT}/{stage}.log", False)
+
+    def _count_program(self, stage, program):
+        """Each TAP line counts as a test, as does a program with no TAP output."""
+        name = re.split("[ :]", program["name"])[-1]  # follows the project and the suites
+        self.seconds[f"{stage}: {name}"] += program["duration"]
+        lines = re.findall(r"^(ok|not ok)\b[ \d-]*(.*)", program.get("stdout", ""), re.MULTILINE)
+        results = [(f"{name}: {test}", result == "ok" and "# SKIP" not in test) for result, test in lines]
+        is_ok, are_lines_ok = program["result"] == "OK", all(has_passed for _, has_passed in results)
+        if not results or (not is_ok and are_lines_ok):
+            results.append((f"{name}: {program['result']}", is_ok))
+        for test, has_passed in results:
+            self.count(f"{stage}: {test}", has_passed)
+        if self._journal and is_ok and are_lines_ok:
+            journal.append(self._journal.path(stage), [test for test, _ in results])
+
+    def pytest(self, stage, markers, *selection, options=()):
         """Runs the Python tests that match a marker expression against the gcc build.
 
-        Matching no tests is a failure unless `selection` is given.
+        Matching no tests is a failure unless `selection` is given or they have already passed.
         """
         record = OUTPUT / f"{stage}.xml"
         record.unlink(missing_ok=True)
-        options = (f"--build={GCC}", f"--jobs={PARALLEL_SANDBOXES}", f"--junit-xml={record}", "--verbose")
-        options += ("--short",) if is_short else ()
-        status = self.run(stage, sys.executable, "-B", "-m", "pytest", *options, "-m", markers, *selection)
-        is_ok = status == 0 or (status == PYTEST_FOUND_NO_TEST and bool(selection))
+        options = [*options, f"--build={GCC}", f"--jobs={PARALLEL_SANDBOXES}", f"--junit-xml={record}"]
+        options += ["--verbose", "-p", "tests.check.plugin", f"--failure-log={FAILURE_LOG.resolve()}"]
+        if self._journal:
+            options.append(f"--journal={self._journal.path(stage).resolve()}")
+        may_be_empty = bool(self._passed_earlier(stage) or selection)
+        status = self.run(stage, *END_WITH_US, *PYTEST, *options, "-m", markers, *selection)
+        is_ok = status == 0 or (status == PYTEST_FOUND_NO_TEST and may_be_empty)
+        if missing := re.search("^--omit-missing leaves out (.*)", read_log(stage), re.MULTILINE):
+            self.left_out.append(f"the checks that need {missing[1]}")
         has_problems = False
         for case in ElementTree.parse(record).iter("testcase") if record.exists() else ():
             title = f"{stage}: {case.get('classname')}"
@@ -154,7 +198,7 @@ class Check:
         """Prints the result. Returns the exit status."""
         if self.left_out:
             print("\nNot run:", *self.left_out, sep="\n  ")
-            print("To run everything, on a machine with namespaces and /dev/net/tun:\n  sudo dev/check --all")
+            print("To run everything, as root on a host with namespaces and /dev/net/tun:\n  dev/check --all")
         if self.failures:
             print(f"\nFailed (details are in {OUTPUT}/*.log):", *self.failures, sep="\n")
         print(f"\n{len(self.passes)} passed, {len(self.failures)} failed")
@@ -167,7 +211,7 @@ def run_cpu_bound_stages(check):
     check.build(OUTPUT / "release", "--buildtype=release", "-Dtests=false", CC="gcc")  # -O3 adds warnings
     check.pytest("slow", "slow and not sandbox")
     if is_built:
-        check.meson_test("sanitize", SANITIZE, "--suite=unit")
+        check.meson_suite("sanitize", SANITIZE, "unit")
 
 
 def quick_markers(check):
@@ -181,21 +225,22 @@ def quick_markers(check):
 
 
 def check_unit(check):
-    check.meson_test("unit", GCC, "--suite=unit")
-    check.pytest("python", quick_markers(check))
+    check.meson_suite("unit", GCC, "unit")
+    if check.run("install", "dev/install-packages", "--no-linters") == 0 and find_spec("pytest"):
+        check.pytest("python", quick_markers(check), options=["--omit-missing"])
+    else:
+        check.left_out.append('the Python tests and linters, which need the section "unit" of dev/packages')
     check.left_out += ["all tests with real servers", *LONG_STAGES]
 
 
 def check_short(check):
     with ThreadPoolExecutor(1) as background:  # the servers mostly wait, so the other stages run meanwhile
-        servers = background.submit(check.pytest, "servers", SERVERS, is_short=True)
-        check.meson_test("unit", GCC, "--suite=unit")
+        servers = background.submit(check.pytest, "servers", SERVERS, options=["--short"])
+        check.meson_suite("unit", GCC, "unit")
         check.meson_test("simulation", GCC, "simulator-short")
         check.pytest("python", QUICK)
         servers.result()
-    counts = re.search(
-        r"--short leaves out (\d+ of \d+)", (OUTPUT / "servers.log").read_text(errors="replace")
-    )
+    counts = re.search(r"--short leaves out (\d+ of \d+)", read_log("servers"))
     check.left_out += [f"the longer tests with real servers ({counts[1] if counts else 'all'})", *LONG_STAGES]
 
 
@@ -203,10 +248,10 @@ def check_all(check, installation):
     """`installation` is the future of Check.install(). The simulation needs none of its packages."""
     # One stage at a time. On Linux, nice() affects only that thread and its children.
     with ThreadPoolExecutor(1, initializer=os.nice, initargs=[10]) as background:
-        simulation = background.submit(check.meson_test, "simulation", GCC, "--suite=simulation")
+        simulation = background.submit(check.meson_suite, "simulation", GCC, "simulation")
         if not installation.result():
             return
-        check.meson_test("unit", GCC, "--suite=unit")
+        check.meson_suite("unit", GCC, "unit")
         others = background.submit(run_cpu_bound_stages, check)
         check.pytest("python", QUICK)
         check.pytest("servers", SERVERS)
@@ -219,7 +264,7 @@ def print_left_out(changed, c_tests, modules):
     marked = [name for name in modules if re.search(r"mark\.(sandbox|slow|package)", Path(name).read_text())]
     if len(marked) > 3:
         marked = sorted({"/".join(Path(name).parts[:2]) for name in marked})
-    print("\nNot run (use sudo dev/check --all):")
+    print("\nNot run (run dev/check --all as root):")
     if touched.c_sources(changed):
         print("  the build with sanitizers")
     if any(file.startswith(("proto/", "store/")) for file in changed):
@@ -257,7 +302,10 @@ def parse_arguments():
     scope.add_argument("--unit", action="store_true", help="only the quick tests, which need no root")
     scope.add_argument("--changed", nargs="*", metavar="FILE", help="only tests affected by these files")
     parser.add_argument("--since", metavar="REV", help=f"base revision for --changed ({changes.SINCE_HELP})")
+    parser.add_argument("--resume", action="store_true", help="with --all: omit what has passed on this tree")
     arguments = parser.parse_args()
+    if arguments.resume and not arguments.all:
+        parser.error("--resume requires --all. Run: dev/check --all --resume")
     if arguments.since and arguments.changed != []:
         parser.error("--since requires --changed with no files. Run: dev/check --changed --since REV")
     for file in map(Path, arguments.changed or ()):
@@ -278,6 +326,16 @@ def find_changed(arguments):
     return files
 
 
+def open_journal(should_resume):
+    results = journal.Journal(OUTPUT / "passed", SOURCE)
+    if not should_resume:
+        results.reset()
+    elif reason := results.why_invalid():
+        print(f"Running everything, because {reason}.", flush=True)
+        results.reset()
+    return results
+
+
 def main():
     arguments = parse_arguments()
     changed = find_changed(arguments) if arguments.changed is not None else None
@@ -287,7 +345,9 @@ def main():
         sys.exit(f"{OUTPUT} belongs to another user. Run: sudo chown -R {os.getuid()} {OUTPUT}")
     OUTPUT.mkdir(parents=True, exist_ok=True)
     os.environ.update(LC_ALL="C.UTF-8", LANGUAGE="", TZ="UTC")
-    check = Check()
+    FAILURE_LOG.unlink(missing_ok=True)
+    results = open_journal(arguments.resume) if arguments.all else None
+    check = Check(results)
     with ThreadPoolExecutor(1) as apt:  # apt uses one core, so it can overlap with the build
         installation = None if arguments.unit or changed else apt.submit(check.install)
         if check.build(GCC, *GCC_OPTIONS, CC="gcc"):
@@ -299,6 +359,9 @@ def main():
                 check_changed(check, changed)
             elif installation.result():
                 check_short(check)
+    if results and (reason := results.why_invalid()):
+        print(f"\nThis run cannot be resumed, because {reason} since it began.")
+        results.reset()
     check.write_durations()
     return check.summarize()
 

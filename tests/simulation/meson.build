@@ -59,7 +59,8 @@ test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1'
   suite: 'unit', timeout: 120)
 test('simulator-short', fresh, args: [simulator, '--seeds', '4', '--days', '0.25', '--partial'],
   suite: 'simulation', timeout: 300)
-test('simulator-sabotage', fresh, args: [simulator, '--sabotage', 'all'], suite: 'simulation', timeout: 600)
+test('simulator-sabotage', fresh, args: [simulator, '--sabotage', 'all'],
+  suite: ['simulation', 'long'], timeout: 600)
 # This test runs two seeds at a time.
 test('simulator-seeds', fresh, args: [simulator, '--plan', files('seeds.txt')],
-  suite: 'simulation', is_parallel: false, timeout: 1200)
+  suite: ['simulation', 'long'], is_parallel: false, timeout: 1200)

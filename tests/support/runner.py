@@ -36,6 +36,11 @@ def _sandbox_of(item):
     return _marked_node(item, "sandbox" if item.get_closest_marker("sandbox") else "namespaces")
 
 
+def group_id(item):
+    """Returns the node ID of the sandbox or ordered scenario that a test belongs to, or else its own."""
+    return (_sandbox_of(item)[0] or _marked_node(item, "ordered")[0] or item).nodeid
+
+
 def _expected_seconds(item):
     """Returns the declared duration of the sandbox that runs this test, or 0 if it needs none."""
     _, marker = _sandbox_of(item)
