@@ -107,7 +107,9 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 	} else if (strcmp(name, PERSIST_QUARANTINE_NOTICE) == 0) {
 		quarantine_notice_restore(&core->notice, value);
 	} else if (has_prefix(name, PERSIST_EXIT_ADDRESS)) {
-		exit_monitor_restore(&core->exits, value);
+		exit_addresses_restore(&core->exits.used, value);
+	} else if (has_prefix(name, PERSIST_ADDED_ADDRESS)) {
+		exit_addresses_restore(&core->exits.added, value);
 	} else if (has_prefix(name, PERSIST_NEW_EXIT)) {
 		exit_monitor_restore_new(&core->exits, value);
 	} else if (has_prefix(name, PERSIST_NEW_DOMAIN)) {

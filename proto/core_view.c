@@ -266,47 +266,13 @@ struct key_text core_view_member_handle(const struct core *core, const uint8_t k
 	return handle;
 }
 
-/* Adds a record, skipping duplicates: several domains can share an MX host. */
-static void add_static_record(
-        struct static_record_view **list, unsigned *count, struct static_record_view record)
-{
-	for (unsigned i = 0; i < *count; i++) {
-		if (strcmp((*list)[i].host, record.host) == 0 &&
-		        address_compare(&(*list)[i].address, &record.address) == 0)
-			return;
-	}
-	*(struct static_record_view *)array_add(list, count, sizeof record) = record;
-}
-
-static void add_host_records(struct static_record_view **list, unsigned *count,
-        const struct audited_host *host, const struct member *member)
-{
-	bool has_other = false;
-
-	for (unsigned i = 0; i < host->address_count; i++)
-		has_other |= host->addresses[i].length == ADDRESS_V4_BYTES &&
-		             !health_has_address(member, &host->addresses[i]);
-	for (unsigned i = 0; i < host->address_count; i++) {
-		if (health_has_address(member, &host->addresses[i]))
-			add_static_record(list, count,
-			        (struct static_record_view){host->name, host->addresses[i], !has_other});
-	}
-}
-
-unsigned core_view_static_records(
-        const struct core *core, const uint8_t key[KEY_SIZE], struct static_record_view **list)
+bool core_view_is_in_static_mx(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	const struct member *member = members_find(&core->members, key);
-	unsigned count = 0;
 
-	*list = NULL;
-	for (unsigned i = 0; member != NULL && i < core->auditor.count; i++) {
-		const struct domain_audit *audit = &core->auditor.list[i].audit;
-
-		for (unsigned k = 0; k < audit->host_count; k++)
-			add_host_records(list, &count, &audit->hosts[k], member);
-	}
-	return count;
+	return member != NULL &&
+	       (domain_auditor_lists(&core->auditor, NULL, &member->public[FAMILY_IPV4]) ||
+	               domain_auditor_lists(&core->auditor, NULL, &member->public[FAMILY_IPV6]));
 }
 
 bool core_friend_removal_is_over(const struct core *core, const uint8_t key[KEY_SIZE])
@@ -451,7 +417,7 @@ struct outbound_view core_view_outbound(const struct core *core)
 	struct outbound_view view = {
 	        .is_set_up = outbound_is_set_up(&core->ctx, &inputs),
 	        .is_listening = outbound_is_listening(&inputs),
-	        .state = outbound_state(&core->ctx, &inputs),
+	        .state = outbound_state(&core->ctx, &inputs, &core->path_checks),
 	        .queued = inputs.home_queue->outbound_count > 0 ? inputs.home_queue->outbound[0].count : 0,
 	};
 

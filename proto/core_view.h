@@ -183,16 +183,8 @@ bool core_view_dnssec_is_pending(const struct core *core);
  */
 unsigned core_view_listings(const struct core *core, const char *domain, struct listing_view **list);
 
-/* An address record of one of our static MX hosts (SPEC 9.10). */
-struct static_record_view {
-	const char *host;
-	struct address address;
-	bool is_needed; /* no other server's IPv4 address is listed, so removing this would bounce mail */
-};
-
-/* Lists the static MX address records that point to member `key`. The caller frees the list. */
-unsigned core_view_static_records(
-        const struct core *core, const uint8_t key[KEY_SIZE], struct static_record_view **list);
+/* Returns true if one of our static MX hosts (SPEC 9.10) points to member `key`. */
+bool core_view_is_in_static_mx(const struct core *core, const uint8_t key[KEY_SIZE]);
 
 /* Returns true if `key` is a former friend whose VPN link is no longer needed for mail (SPEC 7.6). */
 bool core_friend_removal_is_over(const struct core *core, const uint8_t key[KEY_SIZE]);

@@ -69,10 +69,11 @@ static json_t *run_check(struct agent *agent, const struct call *call)
 	return run_status(agent, call);
 }
 
-/* The arguments are "dane" or "", then the names of exits. */
+/* The arguments are a string with any of the words "dane" and "move", then the names of exits. */
 static json_t *run_dns(struct agent *agent, const struct call *call)
 {
-	struct dns_options options = {.wants_dane = strcmp(call->arguments[0], "dane") == 0};
+	struct dns_options options = {.is_moving = strstr(call->arguments[0], "move") != NULL,
+	        .wants_dane = strstr(call->arguments[0], "dane") != NULL};
 	struct node_view node = core_view_node(fresh_instance(agent, call).core);
 	bool is_pending = node.check_round->is_pending[TEST_DNS] || core_view_dnssec_is_pending(agent->core);
 

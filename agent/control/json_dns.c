@@ -26,6 +26,7 @@ static json_t *record_object(const struct core *core, const struct dns_record *r
 	json_t *object = json_object();
 
 	set_text(object, "zone", record->zone);
+	set_text(object, "origin", record->origin);
 	set_text(object, "name", record->name);
 	set_text(object, "type", record->type);
 	set_text(object, "value", record->value);

@@ -1,27 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/control/json_friend_removal.h"
 
-#include <stdlib.h>
-
 #include "agent/control/json_fields.h"
-
-static json_t *json_records(const struct core *core, const uint8_t key[KEY_SIZE])
-{
-	struct static_record_view *records;
-	unsigned count = core_view_static_records(core, key, &records);
-	json_t *list = json_array();
-
-	for (unsigned i = 0; i < count; i++) {
-		json_t *record = json_object();
-
-		set_text(record, "host", records[i].host);
-		set_address(record, "address", &records[i].address);
-		set_flag(record, "is_needed", records[i].is_needed);
-		append(list, record);
-	}
-	free(records);
-	return list;
-}
 
 json_t *json_friend_removal(const struct core *core, const uint8_t key[KEY_SIZE])
 {
@@ -35,6 +15,6 @@ json_t *json_friend_removal(const struct core *core, const uint8_t key[KEY_SIZE]
 	set_flag(object, "is_only_relay", node.domain_count > 0 && is_our_relay && node.relay_count == 1);
 	set_flag(
 	        object, "is_only_link", node.only_link != NULL && memcmp(node.only_link, key, KEY_SIZE) == 0);
-	set(object, "records", json_records(core, key));
+	set_flag(object, "is_in_static_mx", core_view_is_in_static_mx(core, key));
 	return object;
 }

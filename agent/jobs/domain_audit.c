@@ -305,6 +305,22 @@ static void add_tlsa(struct dns_client *client, struct dns_zone *zone, struct au
 	ldns_pkt_free(response);
 }
 
+static void copy_zone_name(char name[DOMAIN_LENGTH_MAX + 1], const struct dns_zone *zone)
+{
+	if (!dns_zone_is_registry(zone))
+		snprintf(name, DOMAIN_LENGTH_MAX + 1, "%.*s", DOMAIN_LENGTH_MAX, zone->name);
+}
+
+/* Returns true if the address for `name` was entered in a DNS panel that appended the zone to it. */
+static bool has_zone_appended(struct dns_client *client, struct dns_zone *zone, const char *name)
+{
+	struct audited_host longer = {.address_count = 0};
+
+	return snprintf(longer.name, sizeof longer.name, "%s.%s", name, zone->name) <= DOMAIN_LENGTH_MAX &&
+	       add_addresses(client, zone, LDNS_RR_TYPE_A, &longer) && longer.address_count > 0 &&
+	       !dns_matches_wildcard(client, longer.name);
+}
+
 /* Resolves our static MX host. dns_find_host() won't do: it keeps fewer addresses and hides timeouts. */
 static void resolve_static_host(const struct audit *audit, struct audited_host *host)
 {
@@ -323,6 +339,8 @@ static void resolve_static_host(const struct audit *audit, struct audited_host *
 	host->status = MX_HOST_STATIC;
 	if (audit->found->security != DELEGATION_UNSIGNED || strcmp(zone.name, audit->zone.name) != 0)
 		add_tlsa(&client, &zone, host);
+	copy_zone_name(host->zone, &zone);
+	host->has_zone_appended = host->address_count == 0 && has_zone_appended(&client, &zone, host->name);
 }
 
 /* Resolves the name that we will suggest as the static MX, unless it is an MX host already. */
@@ -385,6 +403,22 @@ static void run_lookup(void *context, unsigned index)
 		resolve_planned_host(audit);
 }
 
+/* Finds out where senders deliver if the domain has no MX record (RFC 5321 5.1). */
+static void find_implicit_mx(struct audit *audit)
+{
+	struct audited_host host = {.address_count = 0};
+	struct dns_client client = audit->client;
+
+	audit->found->is_own_implicit_mx = mx_host_is_ours(client, audit->domain);
+	if (audit->found->is_own_implicit_mx)
+		return;
+	client.deadline_ms = blocking_now_ms() + SERVER_TIMEOUT_MS;
+	snprintf(host.name, sizeof host.name, "%s", audit->domain);
+	audit->found->has_other_implicit_mx =
+	        !add_addresses(&client, &audit->zone, LDNS_RR_TYPE_A, &host) ||
+	        !add_addresses(&client, &audit->zone, LDNS_RR_TYPE_AAAA, &host) || host.address_count > 0;
+}
+
 static bool resolver_has_mx(struct dns_client client, const char *domain)
 {
 	ldns_pkt *response;
@@ -412,6 +446,7 @@ void job_domain_audit(
 		return;
 	if (dns_find_zone(&audit.client, audit.domain, &audit.zone)) {
 		found->is_unregistered = is_unregistered(&audit);
+		copy_zone_name(found->zone, &audit.zone);
 		find_ds(&audit);
 		add_own_ns_set(&audit);
 		found->server_count = audit.zone.server_count;
@@ -429,6 +464,7 @@ void job_domain_audit(
 	}
 	if (has_answer)
 		parallel_for(found->host_count + 2, run_lookup, &audit);
-	found->is_own_implicit_mx = has_answer && !has_mx && mx_host_is_ours(audit.client, audit.domain);
+	if (has_answer && !has_mx)
+		find_implicit_mx(&audit);
 	found->resolver_answers = !has_answer && resolver_has_mx(audit.client, audit.domain);
 }

@@ -4,11 +4,11 @@
  */
 #include "cli/commands/dns.h"
 
+#include <string.h>
 #include <time.h>
 
 #include "cli/commands/query.h"
 #include "cli/render/dns.h"
-#include "proto/util/alloc.h"
 
 enum {
 	POLL_MS = 400,
@@ -16,11 +16,27 @@ enum {
 	TEST_POLLS_MAX = 45000 / POLL_MS,    /* long enough for the probe of a relay to time out */
 };
 
-/* The arguments of meshd's `dns` query: "dane" or "", then the names of exits. */
 struct request {
-	char *arguments[1 + EXITS_MAX];
-	unsigned count;
+	bool wants_dane;
+	bool may_ask;       /* ask the operator which domains to move */
+	const char *moving; /* the domain to move, "all", or "" */
+	char *const *exits;
+	unsigned exit_count;
 };
+
+/* Same return convention as query_fetch(). */
+static enum exit_status query_records(
+        const struct cli *cli, const struct request *request, bool is_moving, json_t **view)
+{
+	char options[sizeof "dane move"];
+	char *arguments[1 + EXITS_MAX] = {options};
+
+	snprintf(
+	        options, sizeof options, "%s%s", request->wants_dane ? "dane" : "", is_moving ? " move" : "");
+	for (unsigned i = 0; i < request->exit_count; i++)
+		arguments[1 + i] = request->exits[i];
+	return query_fetch(cli, "dns", 1 + request->exit_count, arguments, view);
+}
 
 /* Returns true if a change is held back only until the first tests finish. */
 static bool awaits_tests(const json_t *view)
@@ -38,11 +54,68 @@ static enum exit_status fetch_records(const struct cli *cli, const struct reques
 		if (polls == LOOKUP_POLLS_MAX)
 			return fail("meshctl doctor", "%s", _("timed out waiting for DNS lookups"));
 		nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
-		status = query_fetch(cli, "dns", request->count, request->arguments, view);
+		status = query_records(cli, request, false, view);
 		if (status == EXIT_OK && !field_flag(*view, "is_pending") &&
 		        (polls >= TEST_POLLS_MAX || !awaits_tests(*view)))
 			break;
 	}
+	return status;
+}
+
+static bool ask_to_move(const char *domain)
+{
+	print_wrapped_with(stdout, 0,
+	        _("Mail for %s may now go to another server. Once it uses your relays, mail for mailboxes "
+	          "that "
+	          "exist only there will bounce, and any filtering service will be bypassed."),
+	        domain);
+	return ask_yes_or_no(_("Are all its mailboxes here, and should its mail come here?")) == REPLY_YES;
+}
+
+/* Returns a new object whose keys are the domains that the operator wants to move. */
+static json_t *moving_domains_new(const struct request *request, const json_t *view)
+{
+	json_t *domains = json_object(), *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		const char *domain = field_word(record, "zone");
+
+		if (strcmp(request->moving, "all") == 0 || strcmp(request->moving, domain) == 0 ||
+		        (request->may_ask && field_equals(record, "note", "ask") && ask_to_move(domain)))
+			json_object_set_new(domains, domain, json_true());
+	}
+	return domains;
+}
+
+/* Appends the records in `view` that do, or do not, belong to one of `domains`. */
+static void select_records(json_t *records, const json_t *view, const json_t *domains, bool belongs)
+{
+	json_t *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		if (field_flag(domains, field_word(record, "zone")) == belongs)
+			json_array_append(records, record);
+	}
+}
+
+/* Replaces the records in `view` for each domain that the operator wants to move. */
+static enum exit_status apply_moves(const struct cli *cli, const struct request *request, json_t *view)
+{
+	json_t *domains = moving_domains_new(request, view), *moved = NULL;
+	bool has_moves = json_object_size(domains) > 0;
+	enum exit_status status = has_moves ? query_records(cli, request, true, &moved) : EXIT_OK;
+
+	if (has_moves && status == EXIT_OK) {
+		json_t *records = json_array();
+
+		select_records(records, view, domains, false);
+		select_records(records, moved, domains, true);
+		json_object_set_new(view, "dns_records", records);
+		json_decref(moved);
+	}
+	json_decref(domains);
 	return status;
 }
 
@@ -53,7 +126,12 @@ static enum exit_status show(const struct cli *cli, const struct request *reques
 
 	if (status != EXIT_OK)
 		return status;
-	if (request->arguments[0][0] != '\0' &&
+	status = apply_moves(cli, request, view);
+	if (status != EXIT_OK) {
+		json_decref(view);
+		return status;
+	}
+	if (request->wants_dane &&
 	        find_by_field(json_object_get(view, "dns_records"), "type", "TLSA") == NULL && !cli->is_json)
 		print_wrapped(stderr, 0,
 		        _("There are no TLSA records to add. They need a relay and a domain with valid "
@@ -65,24 +143,44 @@ static enum exit_status show(const struct cli *cli, const struct request *reques
 
 enum exit_status dns_print_table(const struct cli *cli)
 {
-	return show(cli, &(struct request){{unconst("")}, 1}, render_dns);
+	return show(cli, &(struct request){.may_ask = cli_is_interactive(cli), .moving = ""}, render_dns);
+}
+
+/* Checks the exits' names, and reads the value of --move. Returns false after printing an error. */
+static bool read_arguments(const struct cli *cli, char moving[DOMAIN_LENGTH_MAX + 1])
+{
+	const char *domain = cli_option(cli, "--move");
+	struct config config;
+	bool is_good;
+
+	if (cli->argc == 0 && domain == NULL)
+		return true;
+	is_good = load_config(cli, &config);
+	for (unsigned i = 0; is_good && i < cli->argc; i++)
+		is_good = read_friend(&config, cli->argv[i]) != NULL;
+	if (domain != NULL && strcmp(domain, "all") == 0) {
+		memcpy(moving, "all", sizeof "all");
+	} else if (is_good && domain != NULL) {
+		is_good = read_domain(domain, moving);
+		if (is_good && !config_claims(&config.settings, moving)) {
+			fail_as(ERROR_NOT_FOUND, "meshctl domain list", _("%s is not one of your domains"),
+			        moving);
+			is_good = false;
+		}
+	}
+	config_fini(&config);
+	return is_good;
 }
 
 enum exit_status command_dns(struct cli *cli)
 {
-	struct request request = {{unconst(cli_option(cli, "--dane") != NULL ? "dane" : "")}, 1};
-	bool is_good = true;
+	char moving[DOMAIN_LENGTH_MAX + 1] = "";
+	const struct request request = {.wants_dane = cli_option(cli, "--dane") != NULL,
+	        .moving = moving,
+	        .exits = cli->argv,
+	        .exit_count = cli->argc};
 
-	if (cli->argc > 0) {
-		struct config config;
-
-		is_good = load_config(cli, &config);
-		for (unsigned i = 0; is_good && i < cli->argc; i++) {
-			is_good = read_friend(&config, cli->argv[i]) != NULL;
-			request.arguments[request.count++] = cli->argv[i];
-		}
-		config_fini(&config);
-	}
-	return is_good ? show(cli, &request, cli_option(cli, "--zone") != NULL ? render_dns_zone : render_dns)
-	               : EXIT_FAILED;
+	if (!read_arguments(cli, moving))
+		return EXIT_FAILED;
+	return show(cli, &request, cli_option(cli, "--zone") != NULL ? render_dns_zone : render_dns);
 }

@@ -6,5 +6,8 @@
 
 #include "cli/cli.h"
 
-/* Waits for fresh lookups and prints the table of records. Prints an error if meshd does not respond. */
+/*
+ * Waits for fresh lookups and prints the table of records. On a terminal, first asks whether to move each
+ * domain whose mail may go to another server. Prints an error if meshd does not respond.
+ */
 enum exit_status dns_print_table(const struct cli *cli);

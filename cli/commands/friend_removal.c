@@ -116,30 +116,6 @@ void dependents_fini(struct dependents *dependents)
 	domain_list_fini(&dependents->routed);
 }
 
-static void print_records(const json_t *records, const char *name)
-{
-	bool is_needed = false;
-
-	for (size_t i = 0; i < json_array_size(records); i++)
-		is_needed |= field_flag(json_array_get(records, i), "is_needed");
-	if (is_needed)
-		print(_("Your MX points only to %s, which now defers your mail. Mail bounces if an MX\n"
-		        "host has no address, so first add another relay's address or change your MX.\n"
-		        "Then delete these DNS records:\n"),
-		        name);
-	else if (json_array_size(records) > 0)
-		print(_("Your MX still points to %s, which now defers your mail.\n"
-		        "Delete these DNS records:\n"),
-		        name);
-	for (size_t i = 0; i < json_array_size(records); i++) {
-		const json_t *record = json_array_get(records, i);
-		const char *address = field_text(record, "address");
-
-		print("  %s. %s %s\n", command_word(field_text(record, "host")),
-		        strchr(address, ':') != NULL ? "AAAA" : "A", command_word(address));
-	}
-}
-
 void dependents_print_local_impact(const struct dependents *dependents, const char *name)
 {
 	if (!dependents->is_known)
@@ -147,7 +123,11 @@ void dependents_print_local_impact(const struct dependents *dependents, const ch
 		        _("Could not check whether your mail depends on this friend, because meshd is not\n"
 		          "responding. Once it is back, run:\n"
 		          "  meshctl status\n"));
-	print_records(json_object_get(dependents->friend_removal, "records"), name);
+	if (field_flag(dependents->friend_removal, "is_in_static_mx"))
+		print(_("Your MX still points to %s, which now defers your mail.\n"
+		        "To see what to change in DNS, run:\n"
+		        "  meshctl dns\n"),
+		        name);
 	if (field_flag(dependents->friend_removal, "is_only_relay"))
 		print(_("%s was your only relay. You won't receive relayed mail until you add another.\n"),
 		        name);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cli/i18n.h"
-#include "cli/render/dns.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
 #include "cli/render/outage.h"
@@ -114,19 +113,6 @@ static json_t *safe_copy(const json_t *status, json_t *value)
 	return copy;
 }
 
-/* Returns a new array of the DNS records that meshd composed itself. SPF and old records quote DNS. */
-static json_t *safe_records(const json_t *status)
-{
-	json_t *records = json_array(), *record;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "dns_records"), i, record) {
-		if (dns_matches(record, (struct dns_filter){.purpose = "inbound", .state = "ok missing"}))
-			json_array_append(records, record);
-	}
-	return records;
-}
-
 /* --- Selecting the findings --- */
 
 static bool has_code(const json_t *findings, const char *code)
@@ -179,7 +165,6 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 {
 	json_t *view = json_is_object(status) ? safe_copy(status, status) : json_object();
 
-	json_object_set_new(view, "dns_records", safe_records(status));
 	json_object_set_new(view, "kind", json_string(kind));
 	json_object_set_new(view, "findings", findings_for_subjects(view, count, subjects));
 	return view;

@@ -182,10 +182,6 @@ void print_next_step(FILE *out, const json_t *view)
 		          "  meshctl dns"));
 	else
 		finding_print(out, view, cause, 0);
-	if (checklist_awaits_records(view))
-		print_wrapped(out, 0,
-		        _("To list every record that you will need, run:\n"
-		          "  meshctl dns"));
 }
 
 void print_optional_steps(FILE *out, const json_t *view)

@@ -12,8 +12,13 @@ static const char dane_caveat[] =
            "record would disable it, so fix validation first.");
 
 /* Registrars often move an expired domain to their own name servers. */
-static const char expiry_hint[] =
-        N_("{if established}If {domain} used to work, first check that it has not expired or been parked.");
+static const char unused_relays_impact[] =
+        N_("{if established}If {domain} used to work, first check that it has not expired or been parked.\n"
+           "{if undecided}Its mail may now go to a provider or a spam filter. Your relays would bypass that "
+           "server, so they stay out of DNS until you confirm that all the mailboxes are here.");
+
+const char dns_remedy[] = N_("To see what to change in DNS, run:\n"
+                             "  meshctl dns");
 
 static const char proxied_remedy[] =
         N_("In the DNS settings for {domain}, find the MX host with preference {preference} and switch its A "
@@ -24,10 +29,8 @@ static const char proxied_remedy[] =
 
 static const char no_address_remedy[] = N_(
         "If {host} is your server, add an A record with its public address. If the name is a typo, correct "
-        "it (without a trailing dot, {domain} is appended). Otherwise, you don't need this record:\n"
-        "  MX {preference} {host}\n"
-        "Then check again:\n"
-        "  meshctl check");
+        "it (without a trailing dot, {domain} is appended). Otherwise, to see what to change in DNS, run:\n"
+        "  meshctl dns");
 
 static const char no_address_text[] =
         N_("{domain} also has the record MX {preference} {host}. From here, that host does not resolve to a "
@@ -606,26 +609,17 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Without an MX record, senders deliver to the address of {domain} itself. They "
                            "will stop doing so once you add one."),
                 .caveat = dane_caveat,
-                .impact = expiry_hint,
-                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                             "{records}Then check again:\n"
-                             "  meshctl check"),
+                .impact = unused_relays_impact,
+                .remedy = dns_remedy,
         },
         {
                 .code = "mx_elsewhere",
                 .headline = N_("the MX record for {domain} does not point to your relays yet"),
-                .text = N_("The current record is MX {preference} {host}. You need another one for your "
-                           "relays. Keep the old record for now, even if that host is unreachable."),
+                .text = N_("The current record is MX {preference} {host}. Keep it for now, even if that host "
+                           "is unreachable."),
                 .caveat = dane_caveat,
-                .impact = expiry_hint,
-                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                             "{records}Then check again:\n"
-                             "  meshctl check"),
-                .removal_remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                                     "{records}Delete this record:\n"
-                                     "  MX {preference} {host}\n"
-                                     "Then check again:\n"
-                                     "  meshctl check"),
+                .impact = unused_relays_impact,
+                .remedy = dns_remedy,
         },
         {
                 .code = "mx_elsewhere",
@@ -651,9 +645,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("The record is MX {preference} {host}, which is not this server's MX name. If it "
                            "is a typo, mail sent there is deferred and bounces after a few days. If it is "
                            "your old server's name, whoever has that server can receive your mail."),
-                .remedy = N_("In the DNS zone for {domain}, replace that record with:\n"
-                             "{records}Then check again:\n"
-                             "  meshctl check"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "mx_wrong_name",
@@ -692,10 +684,7 @@ const struct message_template diagnosis_templates[] = {
                            "or bounce your mail. If one of your relays has moved there, leave DNS as it is "
                            "and paste the relay's new key line into:\n"
                            "  meshctl friend add"),
-                .remedy = N_("{if pins}First add these TLSA records:\n"
-                             "{pins}To correct DNS, replace all address records for {host} with:\n"
-                             "{addresses}Then check again:\n"
-                             "  meshctl check"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "mx_addresses_wrong",
@@ -709,6 +698,14 @@ const struct message_template diagnosis_templates[] = {
                 .headline = N_("your MX host has no address"),
                 .text = N_("Your MX host {host} has no A record, so senders skip it. Unless you have another "
                            "MX host, your mail bounces."),
+        },
+        {
+                .code = "mx_addresses_wrong",
+                .detail = "appended",
+                .headline = N_("your MX host has no address"),
+                .text = N_("The A record for your MX host {host} ended up under the wrong name, because your "
+                           "DNS panel appends the domain to what you enter. Unless you have another MX host, "
+                           "your mail bounces."),
         },
         {
                 .code = "mx_addresses_wrong",
@@ -738,9 +735,7 @@ const struct message_template diagnosis_templates[] = {
                            "relay that it points to."),
                 .impact = N_("Senders that check DANE are deferring your mail, unless they can reach another "
                              "MX host. It will bounce after a few days."),
-                .remedy = N_("Add the following to the DNS zone for {domain}:\n"
-                             "{pins}Then check again:\n"
-                             "  meshctl check"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "tlsa_mismatch",
@@ -785,10 +780,7 @@ const struct message_template diagnosis_templates[] = {
                            "postmaster@{domain} in a test from this machine."),
                 .quote = N_("The test failed with:"),
                 .impact = N_("Mail rejected there bounces, because senders do not try another MX host."),
-                .remedy = N_("In the DNS zone for {domain}, delete this record:\n"
-                             "  MX {preference} {host}\n"
-                             "Then check again:\n"
-                             "  meshctl check"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "mx_host_harmful",
@@ -830,19 +822,12 @@ const struct message_template diagnosis_templates[] = {
                            "their own public address."),
                 .quote = N_("The test failed with:"),
                 .remedy = N_("{if no_detail}Check from another network whether {host} responds on port 25.\n"
-                             "{if no_detail}If senders cannot reach it either, wait until \"meshctl dns\" "
-                             "marks it for removal, then delete this record:\n"
-                             "{if no_detail}  MX {preference} {host}\n"
                              "{if no_address}If {host} is this server behind a router, and senders can reach "
                              "it, run:\n"
                              "{if no_address}  meshctl config set public_address {host}\n"
-                             "If it is another server, ask its operator whether it forwards your mail. Drop "
-                             "its MX record only if you no longer use it, and keep your mailboxes there "
-                             "until the record has expired from caches (TTL: {ttl})."),
-                .removal_remedy = N_("If it is a typo, delete this record from the DNS zone for {domain}:\n"
-                                     "  MX {preference} {host}\n"
-                                     "Then check again:\n"
-                                     "  meshctl check"),
+                             "If it is another server or is no longer in use, see what to change in DNS:\n"
+                             "  meshctl dns"),
+                .removal_remedy = dns_remedy,
         },
         {
                 .code = "mx_host_untested",

@@ -38,31 +38,72 @@ static const struct code_text note_texts[] = {
                             "DANE, the new MX record would disable it, so fix validation first.")},
         {"other_tlsa", N_("{name} has TLSA records that meshd cannot check. It only compares \"3 1 1\" "
                           "records with your relays' keys.")},
-        {"refuses", N_("{host} rejects your mail, so delete its MX record as soon as you have another.")},
-        {"unreachable", N_("Your new MX is working, and {host} is unreachable from here. Keep its MX record "
-                           "only if senders can reach it. If it sends your mail and SPF lists it only as "
-                           "\"mx\", first add \"a:{host}\" to SPF.")},
-        {"other_server", N_("{host} is another server. Keep its MX record only if it forwards your mail "
-                            "here. If it sends your mail and SPF lists it only as \"mx\", add \"a:{host}\" "
-                            "to SPF before you delete the record.")},
+        {"appended", N_("Your DNS panel appends {origin} to every name, so the address ended up at "
+                        "{name}.{origin}. Enter the name exactly as in the NAME column.")},
+        {"misspelled", N_("{host} is not your MX name. It is mistyped, or your DNS panel appended {origin} "
+                          "because the final dot was missing.")},
+        {"ask", N_("Mail for {domain} may now go to another server, such as a provider or a spam filter. "
+                   "While you use one, don't add the records marked \"later\", or mail will bounce or bypass "
+                   "the filter. If all the mailboxes are on this server and you want the mail to come here, "
+                   "run:\n"
+                   "  meshctl dns --move {domain}")},
+        {"other_server", N_("{domain} has an MX host that may be another server. If it has mailboxes of its "
+                            "own or filters your mail, delete the MX record for your relays, or mail will "
+                            "bounce or bypass the filter. If all the mailboxes are on this server and you "
+                            "want to stop using that host, run:\n"
+                            "  meshctl dns --move {domain}")},
+        {"refuses", N_("{host} rejects mail for postmaster. If it has no mailboxes that you need, delete its "
+                       "MX record. To also rank your relays first, run:\n"
+                       "  meshctl dns --move {domain}")},
+        {"backup_only", N_("Senders deliver to your server directly, so your relays are only a backup. To "
+                           "spread the mail for {domain} over them instead, run:\n"
+                           "  meshctl dns --move {domain}")},
+        {"promote", N_("After this change, senders pick one of your relays at random, and each relay can "
+                       "read the mail that it carries.")},
+        {"move_blocked", N_("Your relays cannot take over {domain} yet. To see what comes first, run:\n"
+                            "  meshctl status")},
+        {"old_mx", N_("Keep the old MX, and any mailboxes there, until the new one has worked and caches "
+                      "have expired. To see when it can go, run:\n"
+                      "  meshctl dns --move {domain}")},
+        {"loses_spf", N_("Without its MX record, {host} no longer passes SPF as \"mx\", so stop sending mail "
+                         "through it first.")},
+        {"own_sender", N_("{host} passes SPF because it is an MX host, and it may be this server. Delete its "
+                          "MX record only if none of your mail is sent from there.")},
         {"pool_ready", N_("The pool is ready. Point the MX record for your relays to {host}, and keep the "
                           "old name's A records for two more days.")},
-        {"first_spf", N_("If mail for {domain} is now sent directly or through another smarthost, add "
-                         "that sender to the SPF record too.")},
+        {"first_spf", N_("Once the SPF record for {domain} lists every server that sends its mail, change "
+                         "\"?all\" to \"~all\".")},
+        {"invalid_spf", N_("The SPF record for {name} is invalid, so SPF fails for all of its mail. Correct "
+                           "or delete the quoted term, then run this command again.")},
+        {"own_server", N_("The new SPF record lists this server, which \"mx\" no longer matches.")},
+        {"mx_only", N_("The \"mx\" in SPF now matches only your relays. This server has no static public "
+                       "address, so check for yourself that the record covers your outbound mail.")},
+        {"claimed_address", N_("SPF lists an address that a former exit reported, but it may belong to "
+                               "another of your senders. To see which address, run:\n"
+                               "  meshctl status")},
+        {"claimed_name", N_("{name} points to an address that a former exit reported. If you use that name "
+                            "only for your exit, change it to {host}.")},
         {"duplicate_spf", N_("{domain} has more than one SPF record, so SPF fails for all of its mail. "
                              "Replace them all with this one.")},
         {"former_exit", N_("The new SPF record leaves out an address that is no longer one of your exits.")},
         {"spf_unknown", N_("Could not check the SPF record for {domain}.")},
-        {"all_ds", N_("The DS record turns on DNSSEC, which is optional. All publishers' DS records must be "
-                      "added in a single change: if one is missing, mail will be deferred.")},
+        {"all_ds", N_("The DS record turns on DNSSEC, which is optional. Don't add it without those of the "
+                      "other publishers. For instructions, run:\n"
+                      "  meshctl dnssec")},
         {NULL, NULL},
 };
 
 /* --- One record --- */
 
+/* Returns the zone that the operator has to edit. */
+static const char *origin_of(const json_t *record)
+{
+	return field_word(record, json_object_get(record, "origin") != NULL ? "origin" : "zone");
+}
+
 char *dns_name_new(const json_t *record)
 {
-	const char *name = field_word(record, "name"), *zone = field_word(record, "zone");
+	const char *name = field_word(record, "name"), *zone = origin_of(record);
 	size_t length = strlen(name), suffix = strlen(zone) + 1;
 	char *text;
 
@@ -125,23 +166,14 @@ const char *dns_state_text(const json_t *record)
 
 static bool is_among(const char *word, const char *list)
 {
-	while (list != NULL && *list != '\0') {
+	while (*list != '\0') {
 		size_t length = strcspn(list, " ");
 
 		if (length == strlen(word) && strncmp(list, word, length) == 0)
 			return true;
 		list += length + (list[length] == ' ');
 	}
-	return list == NULL;
-}
-
-bool dns_matches(const json_t *record, struct dns_filter filter)
-{
-	return is_among(field_text(record, "zone"), filter.zone) &&
-	       is_among(field_text(record, "name"), filter.name) &&
-	       is_among(field_text(record, "purpose"), filter.purpose) &&
-	       is_among(field_text(record, "type"), filter.type) &&
-	       is_among(field_text(record, "state"), filter.state);
+	return false;
 }
 
 bool dns_needs_action(const json_t *record)
@@ -169,9 +201,10 @@ static json_t *advice_new(const json_t *record)
 		template = _("At the provider of {member}, set the reverse DNS for {name} to {host}.");
 	if (template[0] == '\0')
 		return NULL;
-	values = json_pack("{s:s, s:s, s:s, s:s%}", "domain", field_word(record, "zone"), "name",
-	        field_word(record, "name"), "member", field_word(field_object(record, "member"), "name"),
-	        "host", host, length - (length > 1 && host[length - 1] == '.'));
+	values = json_pack("{s:s, s:s, s:s, s:s, s:s%}", "origin", origin_of(record), "domain",
+	        field_word(record, "zone"), "name", field_word(record, "name"), "member",
+	        field_word(field_object(record, "member"), "name"), "host", host,
+	        length - (length > 1 && host[length - 1] == '.'));
 	text = fill_template(template, values);
 	advice = json_string(text);
 	free(text);
@@ -181,22 +214,30 @@ static json_t *advice_new(const json_t *record)
 
 /* --- Lists --- */
 
-json_t *dns_lines_new(const json_t *view, struct dns_filter filter)
+bool dns_awaits_answer(const json_t *view, const char *domain)
 {
-	json_t *lines = json_string(""), *record;
+	const json_t *record;
 	size_t i;
 
 	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
-		if (dns_matches(record, filter)) {
-			char *line = dns_line_new(record);
-			json_t *longer = json_sprintf("%s  %s\n", json_string_value(lines), line);
-
-			free(line);
-			json_decref(lines);
-			lines = longer;
-		}
+		if (field_equals(record, "zone", domain) && field_equals(record, "note", "ask"))
+			return true;
 	}
-	return lines;
+	return false;
+}
+
+/* Adds a row, unless it is there already because several domains share an MX host. */
+static void add_row(json_t *rows, json_t *record)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		if (field_equals(row, "name", field_text(record, "name")) &&
+		        field_equals(row, "value", field_text(record, "value")))
+			return;
+	}
+	json_array_append(rows, record);
 }
 
 static void add_note(json_t *notes, const json_t *record)
@@ -227,21 +268,23 @@ static json_t *heading_new(const json_t *table)
 
 json_t *dns_tables_new(const json_t *view)
 {
-	json_t *tables = json_array(), *table = NULL, *record;
+	json_t *tables = json_array(), *by_origin = json_object(), *table, *record;
 	size_t i;
 
 	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
-		if (table == NULL || !field_equals(table, "zone", field_word(record, "zone"))) {
-			table = json_pack(
-			        "{s:s, s:[], s:[]}", "zone", field_word(record, "zone"), "rows", "notes");
+		table = json_object_get(by_origin, origin_of(record));
+		if (table == NULL) {
+			table = json_pack("{s:s, s:[], s:[]}", "zone", origin_of(record), "rows", "notes");
 			json_array_append_new(tables, table);
+			json_object_set(by_origin, origin_of(record), table);
 		}
 		if (!is_ptr(record))
-			json_array_append(json_object_get(table, "rows"), record);
+			add_row(json_object_get(table, "rows"), record);
 		add_note(json_object_get(table, "notes"), record);
 	}
 	json_array_foreach(tables, i, table)
 		json_object_set_new(table, "heading", heading_new(table));
+	json_decref(by_origin);
 	return tables;
 }
 
@@ -359,9 +402,7 @@ static void print_comment(FILE *out, const char *text)
 static void print_zone_line(FILE *out, const json_t *record)
 {
 	char *line = dns_line_new(record);
-	/* A pool's first DS record is safe only together with those of the other publishers. */
-	bool is_safe = is_among(field_text(record, "state"), "ok missing change keep optional") &&
-	               !field_equals(record, "note", "all_ds");
+	bool is_safe = is_among(field_text(record, "state"), "ok missing change keep optional");
 
 	fprintf(out, "%s%s ; %s\n", is_safe ? "" : "; ", line, dns_state_text(record));
 	free(line);

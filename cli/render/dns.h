@@ -28,15 +28,8 @@ bool dns_needs_action(const json_t *record);
  */
 json_t *dns_tables_new(const json_t *view);
 
-/* Selects records. Each field is a list of accepted values, separated by spaces; NULL accepts any. */
-struct dns_filter {
-	const char *zone, *name, *purpose, *type, *state;
-};
-
-bool dns_matches(const json_t *record, struct dns_filter filter);
-
-/* Returns a new string with the selected records as indented zone file lines, each ending in a newline. */
-json_t *dns_lines_new(const json_t *view, struct dns_filter filter);
+/* Returns true if the MX record for `domain` waits for the operator to ask for a move. */
+bool dns_awaits_answer(const json_t *view, const char *domain);
 
 /* These print `meshctl dns` and `meshctl dns --zone`. */
 void render_dns(FILE *out, const json_t *view);

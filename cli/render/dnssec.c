@@ -104,8 +104,8 @@ static void print_step(FILE *out, const json_t *pool, const json_t *records)
 	for (size_t i = 0; i < json_array_size(records); i++) {
 		const json_t *record = json_array_get(records, i);
 
-		if (dns_matches(record, (struct dns_filter){.name = name, .type = "DS"}) &&
-		        dns_needs_action(record)) {
+		if (field_equals(record, "name", name) && field_equals(record, "type", "DS") &&
+		        (dns_needs_action(record) || field_equals(record, "note", "all_ds"))) {
 			char *line = dns_line_new(record);
 
 			fprintf(out, "  %s ; %s\n", line, publisher_label(record).text);

@@ -99,8 +99,7 @@ const struct message_template fact_templates[] = {
                 .headline = N_("SPF for {domain} is missing your mail server"),
                 .text = N_("The SPF record for {domain} relies on \"mx\". Without your old MX record, that "
                            "covers only your relays, so mail that you send will be rejected."),
-                .remedy = N_("Add this to the record, right after v=spf1:\n"
-                             "  {mechanisms}"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "mta_sts_step",

@@ -134,34 +134,6 @@ const json_t *finding_cause(const json_t *view, const json_t *finding)
 	return NULL;
 }
 
-/* Sets the placeholders that stand for DNS records. */
-static void set_record_values(json_t *values, const json_t *view, const json_t *finding)
-{
-	const char *zone = field_text(finding, "domain"), *host = field_text(finding, "host");
-	const struct {
-		const char *name;
-		struct dns_filter filter;
-	} selections[] = {
-	        {"records", {zone, .purpose = "inbound", .state = "ok missing"}},
-	        {"addresses", {zone, host, .type = "A", .state = "ok missing"}},
-	        {"pins", {zone, .type = "TLSA", .state = "missing"}},
-	        {"spf", {zone, .purpose = "spf", .state = "missing change"}},
-	};
-
-	for (size_t i = 0; i < ARRAY_COUNT(selections); i++)
-		json_object_set_new(values, selections[i].name, dns_lines_new(view, selections[i].filter));
-	json_object_set_new(values, "if pins", json_boolean(!field_equals(values, "pins", "")));
-	json_object_set_new(values, "if spf", json_boolean(!field_equals(values, "spf", "")));
-}
-
-/* Returns the MX TTL for a local domain, from a `status` or `why` response. */
-static long long mx_ttl_s(const json_t *view, const char *domain)
-{
-	const json_t *entry = find_by_field(json_object_get(view, "domains"), "domain", domain);
-
-	return field_integer(entry != NULL ? entry : field_object(view, "own"), "mx_ttl_s");
-}
-
 /* Sets {home_host} and {home}, which is "HOST PORT" optionally followed by "container". */
 static void set_home_value(json_t *values, const json_t *view)
 {
@@ -184,6 +156,8 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 
 	json_object_set_new(values, "if count", json_boolean(field_integer(finding, "count") > 0));
 	json_object_set_new(values, "if domain", json_boolean(!field_equals(finding, "domain", "")));
+	json_object_set_new(
+	        values, "if undecided", json_boolean(dns_awaits_answer(view, field_text(finding, "domain"))));
 	json_object_set_new(values, "if pool", json_boolean(!field_equals(finding, "pool", "")));
 	json_object_set_new(values, "if exit", json_boolean(find_by_field(exits, "name", member) != NULL));
 	json_object_set_new(values, "if detail", json_boolean(!field_equals(finding, "detail", "")));
@@ -210,7 +184,6 @@ static json_t *placeholder_values(
 	static const char *const from_view[] = {"name", "mx", "vpn_address", "public_address"};
 	static const char *const from_finding[] = {"domain", "host", "address"};
 	const char *pool = field_word(json_object_get(finding, "pool") != NULL ? finding : view, "pool");
-	const char *domain = field_text(finding, "domain");
 	const char *dot = strchr(pool, '.');
 	const json_t *config_error = field_object(view, "config_error");
 	json_t *values = json_object();
@@ -220,13 +193,11 @@ static json_t *placeholder_values(
 	for (size_t i = 0; i < ARRAY_COUNT(from_finding); i++)
 		set_text(values, from_finding[i], field_word(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
-	set_record_values(values, view, finding);
 	set_home_value(values, view);
 	set_conditions(values, view, finding);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,
 	                field_text(finding, "detail")));
-	set_text(values, "ttl", age_text(mx_ttl_s(view, domain)).text);
 	set_text(values, "pool", pool);
 	set_text(values, "parent", command_word(dot != NULL ? dot + 1 : ""));
 	set_text(values, "since", ago_label(field_integer(finding, "age_s")).text);

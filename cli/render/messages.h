@@ -12,9 +12,6 @@
  *   {messages} {recipients} {connections} {days}       {count} with its unit, such as "1 message"
  *   {queueing}     a sentence about how long the relays will queue our mail
  *   {pool}         the pool zone; {parent} is the zone that delegates it
- *   {records}      lines from the list of DNS records (dns.h): those needed for the domain's inbound mail
- *   {addresses} {pins} {spf}   likewise: the A records for {host}, missing TLSA records, a new SPF record
- *   {ttl}          the TTL of the domain's MX records
  *   {detail}       the finding's detail code, in words
  *   {since}        the finding's age, such as "5min ago"
  *   {expired}      when a signature or message expires, in local time; {time} is the current time
@@ -33,7 +30,7 @@
  *   wireguard      the managed VPN is WireGuard
  *   established    the initial setup is over
  *   known_mta      the mail server is Postfix or Exim
- *   pins           {pins} is not empty; likewise spf
+ *   undecided      the MX record for {domain} waits for the operator to ask for a move
  *   smarthost      outbound mail is set up
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address
@@ -62,7 +59,7 @@ struct message_template {
 	const char *caveat; /* follows the text if the finding has a detail; or NULL */
 	const char *quote;  /* introduces the finding's quoted `reason`; NULL if it has none */
 	const char *impact; /* what happens to mail in the meantime, printed after the quotation; or NULL */
-	/* Sentences, with commands and records on indented lines. NULL if the operator can only wait. */
+	/* Sentences, with commands on indented lines. NULL if the operator can only wait. */
 	const char *remedy;
 	/* Replaces the remedy if the finding has "is_removable", meaning that deletion is safe to advise. */
 	const char *removal_remedy;
@@ -72,6 +69,10 @@ struct message_template {
 
 /* The remedy for any problem with the local relay. */
 extern const char local_relay_remedy[];
+
+/* The remedy for a wrong or missing DNS record. Only `meshctl dns` prints records, so advice cannot differ.
+ */
+extern const char dns_remedy[];
 
 /* Defined in *_messages.c. Each table ends with a NULL code. */
 extern const struct message_template diagnosis_templates[], warning_templates[], fact_templates[];

@@ -6,7 +6,6 @@
 #include "cli/facts.h"
 #include "cli/i18n.h"
 #include "cli/render/checklist.h"
-#include "cli/render/dns.h"
 #include "cli/render/exit.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/headline.h"
@@ -179,10 +178,6 @@ static void print_affected_domains(FILE *out, const json_t *view, const json_t *
 		print_names(out, affected, "domain");
 		fputc('\n', out);
 	}
-	if (is_about_mx && json_array_size(affected) > 1)
-		print_indented(out, indent,
-		        _("To see the records for all of them, run:\n"
-		          "  meshctl dns"));
 	if (!is_about_mx && !field_equals(diagnosis, "code", "domain_unregistered") &&
 	        needs_mx_change(json_array_get(affected, 0)))
 		print_indented(out, indent,
@@ -273,15 +268,12 @@ static void print_pool_migration(FILE *out, const json_t *view)
 
 		if (mx == NULL || field_equals(domain, "state", "broken"))
 			continue;
-		json_t *line = dns_lines_new(view,
-		        (struct dns_filter){field_text(domain, "domain"), .type = "MX", .state = "change"});
-
 		if (field_flag(mx, "is_pool_ready"))
 			fprintf(out,
-			        _("\nThe pool %s is ready.\n"
-			          "Replace the MX record that points to %s with:\n"
-			          "%sKeep the old name's A records for two more days.\n"),
-			        pool, field_word(mx, "host"), json_string_value(line));
+			        _("\nThe pool %s is ready for %s.\n"
+			          "To see what to change in DNS, run:\n"
+			          "  meshctl dns\n"),
+			        pool, field_word(domain, "domain"));
 		else
 			fprintf(out,
 			        _("\nThe pool %s is not ready yet for %s.\n"
@@ -290,7 +282,6 @@ static void print_pool_migration(FILE *out, const json_t *view)
 			          "To publish it, run this on both:\n"
 			          "  {remote}meshctl setup publisher\n"),
 			        pool, field_word(domain, "domain"));
-		json_decref(line);
 	}
 }
 

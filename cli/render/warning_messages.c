@@ -224,19 +224,17 @@ const struct message_template warning_templates[] = {
                 .headline = N_("SPF for {domain} is missing an exit"),
                 .text = N_("The SPF record for {domain} does not include your exit {member} ({address}). "
                            "Your mail may be rejected or marked as spam."),
-                .remedy = N_("{if spf}Publish this as the domain's only SPF record:\n"
-                             "{spf}To check your records, run:\n"
-                             "  meshctl dns"),
+                .quote = N_("The record is invalid:"),
+                .remedy = dns_remedy,
         },
         {
                 .code = "spf_lists_former_exit",
                 .headline = N_("SPF for {domain} allows a former exit"),
                 .text = N_("The SPF record for {domain} still lists {address}, which is no longer one of "
                            "your exits. Whoever has that address, now or later, can send mail in your name."),
-                .remedy = N_("Edit the record to remove ip4:{address} from it. If that machine still sends "
-                             "your mail, list it by name (a:HOST).\n"
-                             "Then check again:\n"
-                             "  meshctl check"),
+                .remedy = N_("If {address} still sends your mail, list it by name (a:HOST) instead. "
+                             "Otherwise, remove ip4:{address} from the record. To check the result, run:\n"
+                             "  meshctl dns"),
         },
 
         /* This server as an exit */
@@ -652,8 +650,9 @@ const struct message_template warning_templates[] = {
                 .headline = N_("an MX host for {domain} has no TLSA record"),
                 .text = N_("{host}, an MX host for {domain}, has no TLSA record that senders can validate. "
                            "An attacker could impersonate that host, so DANE does not protect the domain."),
-                .remedy = N_("{if pins}Add the following to the DNS zone for {domain}:\n"
-                             "{pins}If that host is in a pool, run:\n"
+                .remedy = N_("To see what to change in DNS, run:\n"
+                             "  meshctl dns\n"
+                             "If that host is in a pool, run:\n"
                              "  meshctl dnssec\n"
                              "Any other host needs a TLSA record at _25._tcp.{host} in a signed zone."),
         },

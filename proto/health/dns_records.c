@@ -6,14 +6,11 @@
 
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
-#include "proto/health/mx_guard.h"
+#include "proto/health/mx_plan.h"
 #include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
 enum {
-	PRIMARY_PREFERENCE = 5,
-	BACKUP_PREFERENCE = 50,
-	PREFERENCE_STEP = 10,
 	TEXT_SIZE = DOMAIN_LENGTH_MAX + HOST_LABEL_BYTES + 2, /* a host name with any of our prefixes */
 };
 
@@ -26,7 +23,7 @@ struct builder {
 	struct dns_records records;
 
 	/* These apply to the records being added. */
-	const char *zone;
+	const char *zone, *origin;
 	enum dns_purpose purpose;
 	const struct path_check *check;     /* if `zone` is a local domain */
 	const struct audited_domain *entry; /* likewise */
@@ -50,6 +47,7 @@ static struct dns_record *add(struct builder *builder, struct verdict verdict, c
 	        array_add(&builder->records.list, &builder->records.count, sizeof *record);
 
 	*record = (struct dns_record){.zone = builder->zone,
+	        .origin = builder->origin,
 	        .type = type,
 	        .state = verdict.state,
 	        .purpose = builder->purpose,
@@ -76,12 +74,13 @@ static struct dns_record *add_pointer(
 	return add(builder, verdict, name, type, value);
 }
 
-static void add_mx(struct builder *builder, struct verdict verdict, unsigned preference, const char *host)
+static void add_mx(struct builder *builder, const struct mx_step *step)
 {
-	char value[sizeof "4294967295 ." + TEXT_SIZE];
+	const char *host = step->record.host;
+	char value[sizeof "65535 ." + TEXT_SIZE];
 
-	snprintf(value, sizeof value, "%u %s.", preference, strcmp(host, ".") != 0 ? host : "");
-	add(builder, verdict, builder->zone, "MX", value);
+	snprintf(value, sizeof value, "%u %s.", step->record.preference, strcmp(host, ".") != 0 ? host : "");
+	add(builder, (struct verdict){step->state, step->note}, builder->zone, "MX", value);
 }
 
 static struct dns_record *add_tlsa(
@@ -174,7 +173,7 @@ static void add_addresses(struct builder *builder, const struct audited_host *ho
 	}
 	for (unsigned i = 0; i < builder->relay_count; i++) {
 		const struct relay_health *relay = &builder->relays[i];
-		struct verdict verdict = plain(DNS_STATE_MISSING);
+		struct verdict verdict = {DNS_STATE_MISSING, host->has_zone_appended ? "appended" : NULL};
 
 		if (!is_wanted(builder, relay))
 			continue;
@@ -211,156 +210,17 @@ static void add_other_address(
 
 static void add_static_host(struct builder *builder, const struct audited_host *host)
 {
+	const char *origin = builder->origin;
+
+	if (host->zone[0] != '\0')
+		builder->origin = host->zone;
 	add_pins(builder, host);
 	add_addresses(builder, host);
 	for (unsigned i = 0; i < host->address_count; i++)
 		add_other_address(builder, host, &host->addresses[i]);
 	for (unsigned i = 0; i < host->tlsa.count; i++)
 		add_other_pin(builder, host, host->tlsa.pins[i]);
-}
-
-/* --- MX records --- */
-
-/* Returns a name server's answer, or an empty one if the audit failed or is older than the diagnosis. */
-static const struct audited_server *published(const struct builder *builder)
-{
-	static const struct audited_server none;
-	const struct domain_audit *audit = &builder->entry->audit;
-	const struct path_check *check = builder->check;
-
-	for (unsigned i = 0; i < audit->server_count; i++) {
-		const struct audited_server *server = &audit->servers[i];
-		bool is_current = !check->has_mx || (server->record_count == 0 && check->mx.host[0] == '\0');
-
-		for (unsigned k = 0; k < server->record_count; k++)
-			is_current |= strcmp(server->records[k].host, check->mx.host) == 0;
-		if (server->has_answered && is_current)
-			return server;
-	}
-	return &none;
-}
-
-/* Returns true if the domain's diagnosis is that the MX record for `host` has to go. */
-static bool is_condemned(const struct builder *builder, const char *host)
-{
-	const struct finding *diagnosis = &builder->check->diagnosis;
-
-	return diagnosis->found_in == STAGE_MX && strcmp(diagnosis->host, host) == 0 &&
-	       (diagnosis->code == FINDING_MX_WRONG_NAME || diagnosis->code == FINDING_MX_HOST_HARMFUL ||
-	               diagnosis->is_removable);
-}
-
-static bool is_ours(const struct builder *builder, const char *host)
-{
-	uint8_t key[KEY16_SIZE];
-
-	return key16_parse_label(host, key) && memcmp(key, builder->ctx->key, KEY16_SIZE) == 0 &&
-	       !is_condemned(builder, host);
-}
-
-/* Returns true if we should suggest an MX record for our name. */
-static bool needs_mx(const struct builder *builder)
-{
-	const struct audited_server *server = published(builder);
-
-	for (unsigned i = 0; i < server->record_count; i++) {
-		if (is_ours(builder, server->records[i].host))
-			return false;
-	}
-	return true;
-}
-
-/* The path check withholds these diagnoses while adding our MX would cost mail or protection. */
-static struct verdict judge_new_mx(const struct builder *builder)
-{
-	const struct finding *diagnosis = &builder->check->diagnosis;
-	enum finding_code code = diagnosis->code;
-
-	if ((code == FINDING_MX_ABSENT || code == FINDING_MX_ELSEWHERE || code == FINDING_MX_WRONG_NAME) &&
-	        diagnosis->reason.failure != FAILURE_ALIAS && diagnosis->reason.failure != FAILURE_PROXIED)
-		return (struct verdict){DNS_STATE_MISSING,
-		        mx_guard_may_miss_dane(builder->ctx, builder->inputs, builder->zone) ? "dane_unknown"
-		                                                                             : NULL};
-	if (builder->check->stages[STAGE_MX].state != EVIDENCE_BROKEN && !published(builder)->has_answered)
-		return plain(DNS_STATE_UNTESTED);
-	return (struct verdict){
-	        DNS_STATE_LATER, finding_type(code)->severity == SEVERITY_INFO ? "testing" : "blocked"};
-}
-
-/* Ranks our relays after the old MX hosts, or before them if senders probably cannot reach this server. */
-static unsigned new_preference(const struct builder *builder)
-{
-	const struct audited_server *server = published(builder);
-	const struct finding *diagnosis = &builder->check->diagnosis;
-	unsigned last = builder->check->mx.preference;
-
-	if (diagnosis->code == FINDING_MX_WRONG_NAME)
-		return diagnosis->preference;
-	if (builder->ctx->settings->public4.length == 0 && server->record_count > 0 &&
-	        !is_condemned(builder, server->records[0].host)) {
-		unsigned first = server->records[0].preference;
-
-		return first > PRIMARY_PREFERENCE ? PRIMARY_PREFERENCE : first / 2;
-	}
-	if (last < BACKUP_PREFERENCE)
-		return BACKUP_PREFERENCE;
-	return last < UINT16_MAX - PREFERENCE_STEP ? last + PREFERENCE_STEP : UINT16_MAX;
-}
-
-static bool have_caches_expired(const struct builder *builder)
-{
-	int64_t ttl_s = max_ms(published(builder)->ttl_s, builder->entry->audit.negative_ttl_s);
-	int64_t since_ms = builder->check->mx_works_since_ms;
-
-	return since_ms != 0 && builder->ctx->now.mono_ms >= since_ms + ttl_s * 1000;
-}
-
-static struct verdict judge_other_mx(const struct builder *builder, const struct mx_record *record)
-{
-	const struct audited_host *host = audit_find_host(&builder->entry->audit, record->host);
-	const struct mx_status *mx = mx_monitor_get(builder->inputs->mx_monitor, builder->zone);
-
-	if ((host != NULL && domain_host_is_proxied(host)) ||
-	        (needs_mx(builder) && judge_new_mx(builder).state != DNS_STATE_MISSING))
-		return plain(DNS_STATE_KEEP);
-	if (host != NULL && host->status == MX_HOST_REFUSES)
-		return (struct verdict){DNS_STATE_REMOVE, "refuses"};
-	if (is_condemned(builder, record->host))
-		return plain(DNS_STATE_REMOVE);
-	if (host == NULL || host->status == MX_HOST_OURS ||
-	        domain_host_is_a_relay(builder->inputs, builder->zone, host->name) || mx == NULL ||
-	        !have_caches_expired(builder))
-		return plain(DNS_STATE_KEEP);
-	if (host->status == MX_HOST_UNREACHABLE)
-		return (struct verdict){DNS_STATE_REMOVE, "unreachable"};
-	if (mx->sts != STS_RECORD_ABSENT)
-		return plain(DNS_STATE_KEEP); /* the MTA-STS policy may allow no other host */
-	return (struct verdict){
-	        record->preference > mx->preference ? DNS_STATE_KEEP : DNS_STATE_REMOVE, "other_server"};
-}
-
-/* Adds the MX records. `own_host` is the name that a new one should point to. */
-static void add_mx_records(struct builder *builder, const char *own_host)
-{
-	const struct audited_server *server = published(builder);
-	const struct path_check *check = builder->check;
-
-	/* The first MX record ends deliveries to the domain's own address, so that needs one too. */
-	if (check->diagnosis.code == FINDING_MX_ABSENT && check->diagnosis.host[0] != '\0')
-		add_mx(builder, plain(DNS_STATE_MISSING), check->diagnosis.preference, builder->zone);
-	if (needs_mx(builder))
-		add_mx(builder, judge_new_mx(builder), new_preference(builder), own_host);
-	else if (check->is_pool_ready)
-		add_mx(builder, (struct verdict){DNS_STATE_CHANGE, "pool_ready"}, check->mx.preference,
-		        own_host);
-	for (unsigned i = 0; i < server->record_count; i++) {
-		const struct mx_record *record = &server->records[i];
-
-		add_mx(builder,
-		        is_ours(builder, record->host) ? plain(DNS_STATE_OK)
-		                                       : judge_other_mx(builder, record),
-		        record->preference, record->host);
-	}
+	builder->origin = origin;
 }
 
 /* --- Outbound mail --- */
@@ -374,20 +234,19 @@ static bool is_sender(const struct builder *builder, const struct exit_target *e
 	return builder->options->exit_count == 0 && exit->is_expected;
 }
 
-/* Returns the result of the latest lookup, or NULL if it failed. */
-static const struct spf_result *spf_result_of(
-        const struct builder *builder, enum job job, struct bytes subject)
-{
-	const struct observation *seen = task_get(builder->ctx, job, subject);
-
-	return seen->failures == 0 ? seen->value : NULL;
-}
-
 /* What a domain's SPF record has to do for our exits. */
 struct spf_needs {
 	unsigned senders, unknown, unlisted; /* exits to list; those not looked up; those not listed */
 	char terms[SPF_RECORD_MAX + 1];      /* to add to the lookup's suggestion, each after a space */
 };
+
+static void add_term(const struct builder *builder, struct spf_needs *needs, const struct spf_sender *sender)
+{
+	size_t length = strlen(needs->terms);
+
+	snprintf(needs->terms + length, sizeof needs->terms - length, " %s",
+	        spf_sender_term(sender, exit_monitor_spf_include(builder->ctx).text).text);
+}
 
 static struct spf_needs find_spf_needs(const struct builder *builder)
 {
@@ -397,7 +256,6 @@ static struct spf_needs find_spf_needs(const struct builder *builder)
 		const struct exit_target *exit = &builder->inputs->exits->targets[i];
 		const struct spf_sender *sender =
 		        exit_monitor_spf_sender(builder->ctx, builder->zone, &exit->address);
-		size_t length = strlen(needs.terms);
 
 		if (!is_sender(builder, exit))
 			continue;
@@ -406,11 +264,19 @@ static struct spf_needs find_spf_needs(const struct builder *builder)
 		needs.unlisted += sender != NULL && !sender->is_listed;
 		if (sender == NULL || (sender->is_in_pool && strstr(needs.terms, "include:") != NULL))
 			continue;
-		if (sender->is_former || (sender->is_offered && !sender->is_listed))
-			snprintf(needs.terms + length, sizeof needs.terms - length, " %s",
-			        spf_sender_term(sender, exit_monitor_spf_include(builder->ctx).text).text);
+		if (sender->is_removable || (!sender->is_listed && (sender->is_former || sender->is_offered)))
+			add_term(builder, &needs, sender);
 	}
 	return needs;
+}
+
+static bool lists_former_exit(const struct spf_result *found)
+{
+	for (unsigned i = 0; i < found->count; i++) {
+		if (found->senders[i].is_former && found->senders[i].is_listed)
+			return true;
+	}
+	return false;
 }
 
 static struct verdict judge_spf(
@@ -422,6 +288,8 @@ static struct verdict judge_spf(
 		return (struct verdict){DNS_STATE_CHANGE, found->has_duplicate ? "duplicate_spf" : NULL};
 	if (found->wanted[0] != '\0' && builder->options->exit_count == 0)
 		return (struct verdict){DNS_STATE_CHANGE, "former_exit"};
+	if (lists_former_exit(found) && builder->options->exit_count == 0)
+		return (struct verdict){DNS_STATE_KEEP, "claimed_address"};
 	return plain(DNS_STATE_OK);
 }
 
@@ -430,34 +298,73 @@ static const char *suggestion_of(const struct spf_result *found)
 	return found->wanted[0] != '\0' ? found->wanted : found->unchanged;
 }
 
-static void add_spf(struct builder *builder)
+/* Adds the lookup's suggestion, with `terms` in front. An invalid record is named, never copied. */
+static void add_suggestion(struct builder *builder, struct verdict verdict, const char *name,
+        const struct spf_result *found, const char *terms)
 {
-	const struct spf_result *found = spf_result_of(builder, JOB_SPF_LOOKUP, text_bytes(builder->zone));
-	const struct spf_needs needs = find_spf_needs(builder);
-	const char *rest = found != NULL ? suggestion_of(found) : "";
+	const char *rest = suggestion_of(found);
 	char value[2 * SPF_RECORD_MAX + sizeof SPF_VERSION];
 
-	if (needs.senders + builder->options->exit_count == 0 && (found == NULL || found->wanted[0] == '\0'))
-		return;
-	if (found == NULL || rest[0] == '\0' || needs.unknown > 0 ||
-	        needs.senders < builder->options->exit_count) {
+	snprintf(value, sizeof value, SPF_VERSION "%s%s", terms, rest + strcspn(rest, " "));
+	if (reason_is_set(&found->error))
+		add(builder, (struct verdict){DNS_STATE_UNTESTED, "invalid_spf"}, name, "TXT", "")->reason =
+		        &found->error;
+	else
+		add(builder, verdict, name, "TXT", value);
+}
+
+/* Adds the SPF record for a server that sends its own mail, but that "mx" no longer matches. */
+static void add_direct_spf(struct builder *builder, const struct spf_result *found)
+{
+	const struct settings *settings = builder->ctx->settings;
+	const struct address *own[] = {&settings->public4, &settings->public6};
+	struct spf_needs needs = {.senders = 0};
+
+	for (size_t i = 0; i < ARRAY_COUNT(own); i++) {
+		const struct spf_sender *sender =
+		        exit_monitor_spf_sender(builder->ctx, builder->zone, own[i]);
+
+		needs.senders += sender != NULL;
+		if (sender != NULL && !sender->is_listed)
+			add_term(builder, &needs, sender);
+	}
+	if (needs.senders == 0)
+		add_suggestion(
+		        builder, (struct verdict){DNS_STATE_UNTESTED, "mx_only"}, builder->zone, found, "");
+	else if (needs.terms[0] != '\0')
+		add_suggestion(builder, (struct verdict){DNS_STATE_CHANGE, "own_server"}, builder->zone,
+		        found, needs.terms);
+}
+
+static void add_spf(struct builder *builder, const struct mx_plan *plan)
+{
+	const struct spf_result *found = exit_monitor_spf(builder->ctx, builder->zone);
+	const struct spf_needs needs = find_spf_needs(builder);
+
+	if (needs.senders + builder->options->exit_count == 0 &&
+	        (found == NULL || !lists_former_exit(found))) {
+		if (found != NULL && found->uses_mx && plan->lacks_this_server &&
+		        !builder->ctx->settings->relay)
+			add_direct_spf(builder, found);
+	} else if (found == NULL || needs.unknown > 0 || needs.senders < builder->options->exit_count) {
 		add(builder, (struct verdict){DNS_STATE_UNTESTED, "spf_unknown"}, builder->zone, "TXT", "")
 		        ->reason = task_get(builder->ctx, JOB_SPF_LOOKUP, text_bytes(builder->zone))->reason;
-		return;
+	} else {
+		add_suggestion(builder, judge_spf(builder, found, &needs), builder->zone, found, needs.terms);
 	}
-	snprintf(value, sizeof value, SPF_VERSION "%s%s", needs.terms, rest + strcspn(rest, " "));
-	add(builder, judge_spf(builder, found, &needs), builder->zone, "TXT", value);
 }
 
 /* Adds the records for an exit's name, which receivers check for bounces and auto-replies. */
 static void add_exit_name(struct builder *builder, const struct exit_target *exit)
 {
-	static const enum dns_state address_states[EXIT_HOSTS] = {
-	        [EXIT_HOST_FREE] = DNS_STATE_MISSING,
-	        [EXIT_HOST_RIGHT] = DNS_STATE_OK,
-	        [EXIT_HOST_STALE] = DNS_STATE_CHANGE,
+	static const struct verdict address_verdicts[EXIT_HOSTS] = {
+	        [EXIT_HOST_FREE] = {DNS_STATE_MISSING, NULL},
+	        [EXIT_HOST_RIGHT] = {DNS_STATE_OK, NULL},
+	        [EXIT_HOST_STALE] = {DNS_STATE_CHANGE, NULL},
+	        [EXIT_HOST_CLAIMED] = {DNS_STATE_UNTESTED, "claimed_name"},
 	};
-	const struct spf_result *found = spf_result_of(builder, JOB_EXIT_HOST, bytes_of(exit->key, KEY_SIZE));
+	const struct observation *seen = task_get(builder->ctx, JOB_EXIT_HOST, bytes_of(exit->key, KEY_SIZE));
+	const struct spf_result *found = seen->failures == 0 ? seen->value : NULL;
 	const struct exit_report *report = relay_status_exit(builder->inputs->relay_status, exit->key);
 	const char *host = exit->host.text, *domain = settings_parent_domain(builder->ctx->settings, host);
 	bool has_ptr = report != NULL && strcmp(report->ptr.text, host) == 0;
@@ -466,14 +373,19 @@ static void add_exit_name(struct builder *builder, const struct exit_target *exi
 	if (!exit->is_expected || exit->address.length == 0 || domain == NULL ||
 	        strcmp(domain, builder->zone) != 0 || found == NULL || found->host == EXIT_HOST_TAKEN)
 		return;
-	if (found->host == EXIT_HOST_FREE && !exit->is_host_proposed)
-		return; /* or an exit could ask for any name in our zone */
-	add_address(builder, plain(address_states[found->host]), host, &exit->address);
+	bool needs_change = found->has_record && found->wanted[0] != '\0';
+
+	if (!exit->is_host_proposed && (found->host != EXIT_HOST_RIGHT || needs_change))
+		return; /* or an exit could have any name in our zone added or changed */
+	add_address(builder, address_verdicts[found->host], host, &exit->address)->member = exit->key;
+	if (found->host == EXIT_HOST_CLAIMED)
+		return;
 	if (found->has_record)
-		add(builder, plain(found->wanted[0] != '\0' ? DNS_STATE_CHANGE : DNS_STATE_OK), host, "TXT",
-		        suggestion_of(found));
-	else
-		add(builder, plain(DNS_STATE_MISSING), host, "TXT", SPF_VERSION " a -all");
+		add_suggestion(
+		        builder, plain(needs_change ? DNS_STATE_CHANGE : DNS_STATE_OK), host, found, "");
+	else /* a name that exists already may have other senders */
+		add(builder, plain(DNS_STATE_MISSING), host, "TXT",
+		        found->host == EXIT_HOST_FREE ? SPF_VERSION " a -all" : SPF_VERSION " a ?all");
 	add_pointer(builder,
 	        plain(has_ptr            ? DNS_STATE_OK
 	                : report != NULL ? DNS_STATE_CHANGE
@@ -486,39 +398,57 @@ static void add_exit_name(struct builder *builder, const struct exit_target *exi
 /* --- Zones --- */
 
 /* Adds the records for a static MX that is not in use yet. We never ask for an MX without its addresses. */
-static void add_planned_host(struct builder *builder, const char *name)
+static void add_planned_host(struct builder *builder, const struct mx_plan *plan)
 {
-	const struct audited_host *host = audit_find_host(&builder->entry->audit, name);
-	bool is_due = judge_new_mx(builder).state == DNS_STATE_MISSING;
-	struct audited_host unknown = {.status = is_due ? MX_HOST_STATIC : MX_HOST_STATIC_UNRESOLVED};
+	const struct audited_host *host = audit_find_host(&builder->entry->audit, plan->own_host.text);
+	struct audited_host unknown = {
+	        .status = plan->is_due || plan->awaits_answer ? MX_HOST_STATIC : MX_HOST_STATIC_UNRESOLVED};
 
-	finding_set_name(unknown.name, name);
+	finding_set_name(unknown.name, plan->own_host.text);
 	add_static_host(builder, host != NULL && host->status == MX_HOST_STATIC ? host : &unknown);
+}
+
+/* Holds back the additions and changes from record `first` on. */
+static void postpone(struct builder *builder, unsigned first, const char *note)
+{
+	for (unsigned i = first; i < builder->records.count; i++) {
+		struct dns_record *record = &builder->records.list[i];
+
+		if (record->state == DNS_STATE_MISSING || record->state == DNS_STATE_CHANGE) {
+			record->state = DNS_STATE_LATER;
+			record->note = note;
+		}
+	}
 }
 
 static void add_domain(struct builder *builder)
 {
-	const struct settings *settings = builder->ctx->settings;
 	const struct domain_audit *audit = &builder->entry->audit;
-	bool is_planned = settings->pool_count == 0 && needs_mx(builder);
-	char own_host[TEXT_SIZE];
+	const struct mx_plan plan =
+	        mx_plan_make(builder->ctx, builder->inputs, builder->check, builder->options->is_moving);
+	unsigned first = builder->records.count;
 
-	snprintf(own_host, sizeof own_host, "%s.%s", key16_text(builder->ctx->key).text,
-	        settings->pool_count > 0 ? settings->pools[0].text : builder->zone);
+	builder->origin = audit->zone[0] != '\0' ? audit->zone : builder->zone;
 	builder->purpose = DNS_FOR_INBOUND;
-	if (is_planned)
-		add_planned_host(builder, own_host);
-	for (unsigned i = 0; i < audit->host_count && !is_planned; i++) {
-		if (is_ours(builder, audit->hosts[i].name))
+	if (builder->ctx->settings->pool_count == 0 && !plan.is_published)
+		add_planned_host(builder, &plan);
+	if (plan.awaits_answer)
+		postpone(builder, first, NULL);
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		if (audited_host_is_static(&audit->hosts[i]) && mx_plan_uses(&plan, audit->hosts[i].name))
 			add_static_host(builder, &audit->hosts[i]);
 	}
 	builder->purpose = DNS_FOR_EXIT_NAME;
 	for (unsigned i = 0; i < builder->inputs->exits->count; i++)
 		add_exit_name(builder, &builder->inputs->exits->targets[i]);
 	builder->purpose = DNS_FOR_SPF;
-	add_spf(builder);
+	add_spf(builder, &plan);
+	/* A CNAME tolerates no other record, and a name below it would hide a wildcard CNAME. */
+	if (domain_is_alias(builder->inputs, builder->zone) && !plan.is_published)
+		postpone(builder, first, "blocked");
 	builder->purpose = DNS_FOR_INBOUND;
-	add_mx_records(builder, own_host);
+	for (unsigned i = 0; i < plan.count; i++)
+		add_mx(builder, &plan.steps[i]);
 }
 
 static struct verdict judge_glue(const struct address *published_address, const struct address *wanted)
@@ -577,9 +507,10 @@ static void add_own_ds(
 		return;
 	if (key != NULL)
 		verdict = plain(DNS_STATE_OK);
+	else if (advice->record_count > 0 && advice->step == STEP_ENABLE_DNSSEC)
+		verdict.note = "all_ds"; /* it is safe only together with those of the other publishers */
 	else if (advice->record_count > 0 && advice->step != STEP_REMOVE_DS)
-		verdict = (struct verdict){
-		        DNS_STATE_MISSING, advice->step == STEP_ENABLE_DNSSEC ? "all_ds" : NULL};
+		verdict = plain(DNS_STATE_MISSING);
 	ds = ds_record_of(view->pool->pool, dnskey.data);
 	add(builder, verdict, view->pool->pool, "DS", ds_record_text(&ds).text)->member = builder->ctx->key;
 }
@@ -591,7 +522,7 @@ static void add_pool(struct builder *builder, unsigned index)
 	const struct guard_advice advice = ds_guard_advice(&view);
 	const char *pool = settings->pools[index].text;
 
-	builder->zone = pool + strcspn(pool, ".") + 1;
+	builder->zone = builder->origin = pool + strcspn(pool, ".") + 1;
 	builder->purpose = DNS_FOR_DELEGATION;
 	if (settings->publish && settings->public4.length > 0) {
 		add_name_server(builder, &view, advice.may_add_own_ns);

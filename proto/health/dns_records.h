@@ -11,19 +11,8 @@
  */
 #pragma once
 
+#include "proto/health/dns_state.h"
 #include "proto/health/path_check.h"
-
-enum dns_state {
-	DNS_STATE_OK,
-	DNS_STATE_MISSING, /* add it now */
-	DNS_STATE_CHANGE,  /* it replaces the record that serves the same purpose */
-	DNS_STATE_LATER,   /* not safe to publish yet */
-	DNS_STATE_KEEP,    /* published and not needed by us, but not to be deleted */
-	DNS_STATE_REMOVE,
-	DNS_STATE_UNTESTED, /* we cannot tell whether it is published, or needed */
-	DNS_STATE_OPTIONAL, /* listed only on request */
-	DNS_STATES
-};
 
 enum dns_purpose {
 	DNS_FOR_INBOUND,    /* MX records, and the addresses and pins of a static MX */
@@ -34,10 +23,11 @@ enum dns_purpose {
 };
 
 struct dns_record {
-	const char *zone; /* the local domain or the pool's parent that it is listed under; borrowed */
-	char *name;       /* fully qualified, without the final dot; for PTR, the address */
-	const char *type; /* such as "MX"; static storage */
-	char *value;      /* as in a zone file, but TXT is one unquoted string; may be "" if untested */
+	const char *zone;   /* the local domain or the pool's parent that it is listed under; borrowed */
+	const char *origin; /* the DNS zone that has to be edited; borrowed */
+	char *name;         /* fully qualified, without the final dot; for PTR, the address */
+	const char *type;   /* such as "MX"; static storage */
+	char *value;        /* as in a zone file, but TXT is one unquoted string; may be "" if untested */
 	enum dns_state state;
 	enum dns_purpose purpose;
 	const char *note;            /* a keyword that explains the state, or NULL; static storage */
@@ -52,6 +42,7 @@ struct dns_records {
 
 /* Asks for records beyond those that are needed now. Zero for none. */
 struct dns_options {
+	bool is_moving;  /* the operator wants all mail to come here through the relays (mx_plan.h) */
 	bool wants_dane; /* add TLSA records for signed domains that do not use DANE */
 	const uint8_t
 	        *exits[EXITS_MAX]; /* keys of the exits that SPF is to list, instead of the expected ones */

@@ -238,7 +238,7 @@ struct finding domain_diagnose_servers(
 
 /* --- MX hosts --- */
 
-enum { IMPLICIT_MX_PREFERENCE = 10 };
+enum { TYPING_ERRORS_MAX = 2 };
 
 bool domain_host_is_proxied(const struct audited_host *host)
 {
@@ -288,19 +288,71 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	return false;
 }
 
-/*
- * A home without a public address is told to keep its old MX behind ours for a while (dns_records.h). Nothing
- * ranks ahead of 0, but a tie is harmless if senders cannot reach the old host.
- */
-static bool is_superseded(const struct context *ctx, const struct audited_host *host, uint16_t our_preference)
+struct domain_name domain_own_host(const struct context *ctx, const char *parent)
 {
-	bool is_harmless_tie = our_preference == 0 && host->status == MX_HOST_UNREACHABLE;
+	struct domain_name host;
 
-	return ctx->settings->public4.length == 0 && (host->preference > our_preference || is_harmless_tie);
+	if (snprintf(host.text, sizeof host.text, "%s.%s", key16_text(ctx->key).text, parent) >
+	        DOMAIN_LENGTH_MAX)
+		host.text[0] = '\0';
+	return host;
 }
 
-static struct finding diagnose_host(const struct context *ctx, const struct health_inputs *inputs,
-        const struct audited_host *host, uint16_t our_preference)
+/* Returns true if at most `edits` insertions, deletions and substitutions turn `a` into `b`. */
+static bool is_within_edits(const char *a, const char *b, unsigned edits) /* NOLINT(misc-no-recursion) */
+{
+	while (*a != '\0' && *a == *b) {
+		a++;
+		b++;
+	}
+	if (*a == '\0' || *b == '\0')
+		return strlen(a) + strlen(b) <= edits;
+	return edits > 0 &&
+	       (is_within_edits(a + 1, b + 1, edits - 1) || is_within_edits(a + 1, b, edits - 1) ||
+	               is_within_edits(a, b + 1, edits - 1));
+}
+
+/* Returns true if `name` starts with our key, and is in a pool or a local domain or points to a relay. */
+static bool is_plausible_name(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *name)
+{
+	const struct audited_host *host = audit_find_host(audit_of(inputs, domain), name);
+	uint8_t key[KEY16_SIZE];
+
+	if (!is_our_name(ctx, name))
+		return false;
+	for (unsigned i = 0; host != NULL && i < host->address_count; i++) {
+		if (is_relay_address(inputs, &host->addresses[i]))
+			return true;
+	}
+	return settings_member_name(ctx->settings, name, key) ||
+	       settings_claims(ctx->settings, name + KEY_POOL_LENGTH + 1);
+}
+
+bool domain_host_is_misspelled(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *name)
+{
+	const struct settings *settings = ctx->settings;
+	bool is_close = is_within_edits(name, domain_own_host(ctx, domain).text, TYPING_ERRORS_MAX);
+
+	for (unsigned i = 0; i < settings->pool_count; i++)
+		is_close |= is_within_edits(
+		        name, domain_own_host(ctx, settings->pools[i].text).text, TYPING_ERRORS_MAX);
+	return is_close && !is_plausible_name(ctx, inputs, domain, name);
+}
+
+/*
+ * An MX behind ours gets too little mail to matter, and an old one stays there for a while (mx_plan.h).
+ * Nothing ranks ahead of 0, but a tie is harmless if senders cannot reach the old host.
+ */
+static bool is_superseded(const struct audited_host *host, uint16_t our_preference)
+{
+	return host->preference > our_preference ||
+	       (our_preference == 0 && host->status == MX_HOST_UNREACHABLE);
+}
+
+static struct finding diagnose_host(
+        const struct health_inputs *inputs, const struct audited_host *host, uint16_t our_preference)
 {
 	if (host->status == MX_HOST_OURS || audited_host_is_static(host))
 		return plain_finding(FINDING_NONE);
@@ -308,22 +360,18 @@ static struct finding diagnose_host(const struct context *ctx, const struct heal
 		return host_finding(FINDING_MX_HOST_HARMFUL, NULL, host->name, &host->reason);
 	if (points_to_relays(inputs, host))
 		return plain_finding(FINDING_NONE); /* relays are tested by canaries */
-	if (is_superseded(ctx, host, our_preference))
+	if (is_superseded(host, our_preference))
 		return plain_finding(FINDING_NONE);
 	if (host->status == MX_HOST_UNREACHABLE && domain_host_is_proxied(host))
 		return proxied_host_finding(FINDING_MX_HOST_UNTESTED, host);
 	if (host->status == MX_HOST_UNREACHABLE)
 		return host_finding(FINDING_MX_HOST_UNTESTED, NULL, host->name, &host->reason);
-	/*
-	 * The host accepts or defers mail, and we cannot see where that mail goes. Warn only if senders
-	 * prefer it at least as much as our MX: a backup MX gets too little mail to matter.
-	 */
-	if (host->preference > our_preference)
-		return plain_finding(FINDING_NONE);
+	/* The host accepts or defers mail, and we cannot see where that mail goes. */
 	return host_finding(FINDING_MX_HOST_UNTESTED, "other_server", host->name, &host->reason);
 }
 
-struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain)
+struct finding domain_find_wrong_name(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 
@@ -334,6 +382,8 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 		finding.preference = host->preference;
 		if (host->is_member_alias)
 			return finding;
+		if (domain_host_is_misspelled(ctx, inputs, domain, host->name))
+			return finding_with_detail(finding, NULL);
 		/* A relay would defer mail for this domain, so a host that replies 2xx or 5xx is not one. */
 		if (domain_host_is_proxied(host) && host->has_other_ipv4 && host->status != MX_HOST_ACCEPTS &&
 		        host->status != MX_HOST_REFUSES)
@@ -342,35 +392,32 @@ struct finding domain_find_alias(const struct health_inputs *inputs, const char 
 	return plain_finding(FINDING_NONE);
 }
 
+bool domain_is_alias(const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_server *server = first_server(audit_of(inputs, domain), true);
+
+	return server != NULL && server->is_alias;
+}
+
 struct finding domain_adjust_mx_advice(
         const struct health_inputs *inputs, const char *domain, struct finding advice)
 {
-	const struct domain_audit *audit = audit_of(inputs, domain);
-	const struct audited_server *server = first_server(audit, true);
-
-	if (server != NULL && server->is_alias) {
+	if (domain_is_alias(inputs, domain)) {
 		const struct reason reason = failure_reason(FAILURE_ALIAS);
 
 		return finding_make(FINDING_MX_ABSENT, NULL, &reason);
 	}
-	if (advice.code == FINDING_MX_ABSENT && audit->is_own_implicit_mx) {
-		advice.preference = IMPLICIT_MX_PREFERENCE;
-		finding_set_name(advice.host, domain);
-	}
-	for (unsigned i = 0; i < audit->host_count; i++) {
-		const struct audited_host *host = &audit->hosts[i];
-
-		if (host->status == MX_HOST_REFUSES && strcmp(host->name, advice.host) == 0) {
-			advice.detail = "refuses";
-			advice.reason = host->reason;
-			advice.is_removable = true;
-		}
+	/* Any other host that rejects postmaster may still have mailboxes. */
+	if (strcmp(advice.host, ".") == 0) {
+		advice.detail = "refuses";
+		advice.reason = failure_reason(FAILURE_NULL_MX);
+		advice.is_removable = true;
 	}
 	return advice;
 }
 
-struct finding domain_diagnose_hosts(const struct context *ctx, const struct health_inputs *inputs,
-        const char *domain, uint16_t preference)
+struct finding domain_diagnose_hosts(
+        const struct health_inputs *inputs, const char *domain, uint16_t preference)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
 	struct finding diagnosis =
@@ -378,7 +425,7 @@ struct finding domain_diagnose_hosts(const struct context *ctx, const struct hea
 
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
-		struct finding finding = diagnose_host(ctx, inputs, host, preference);
+		struct finding finding = diagnose_host(inputs, host, preference);
 
 		finding.preference = host->preference;
 		if (finding.code != FINDING_NONE)

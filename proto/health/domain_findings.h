@@ -18,8 +18,8 @@ struct finding domain_diagnose_servers(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
 /* Diagnoses the domain's non-pool MX hosts, or returns FINDING_NONE. `preference` is from our MX record. */
-struct finding domain_diagnose_hosts(const struct context *ctx, const struct health_inputs *inputs,
-        const char *domain, uint16_t preference);
+struct finding domain_diagnose_hosts(
+        const struct health_inputs *inputs, const char *domain, uint16_t preference);
 
 /* Returns FINDING_DOMAIN_NS_FAULTY if one name server of the domain is silent while another answers. */
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
@@ -37,17 +37,24 @@ bool domain_has_split_horizon(
 bool domain_uses_pool(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *pool);
 
-/*
- * For a domain whose MX points to no member, returns FINDING_MX_WRONG_NAME if an MX host is a CNAME for a
- * member, or appears to be our name as rewritten by the DNS provider.
- */
-struct finding domain_find_alias(const struct health_inputs *inputs, const char *domain);
+/* Returns KEY16.`parent`, our MX name in a pool or a domain; "" if that is too long. */
+struct domain_name domain_own_host(const struct context *ctx, const char *parent);
+
+/* Returns true if MX host `name` is within two typing errors of one of our names, and does not work. */
+bool domain_host_is_misspelled(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain, const char *name);
+
+/* Returns true if the domain itself is a CNAME. */
+bool domain_is_alias(const struct health_inputs *inputs, const char *domain);
 
 /*
- * Adjusts `advice` (FINDING_MX_ABSENT or FINDING_MX_ELSEWHERE) to the audit results, so that the suggested
- * records cannot bounce mail. The implicit MX is kept only if it is our server, an MX host that rejects the
- * domain should be deleted, and a CNAME must be removed before an MX can be added.
+ * For a domain whose MX does not point to us, returns FINDING_MX_WRONG_NAME if an MX host is a CNAME for a
+ * member, or appears to be our name, misspelled or rewritten by the DNS provider.
  */
+struct finding domain_find_wrong_name(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
+/* Refines `advice` (FINDING_MX_ABSENT or FINDING_MX_ELSEWHERE) if the domain is a CNAME or has a null MX. */
 struct finding domain_adjust_mx_advice(
         const struct health_inputs *inputs, const char *domain, struct finding advice);
 

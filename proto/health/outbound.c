@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/outbound.h"
 
+#include "proto/health/path_check.h"
 #include "proto/outbound/bounces.h"
 
 enum {
@@ -111,6 +112,17 @@ struct spf_health outbound_spf(
 	return health;
 }
 
+/*
+ * Returns true for a further domain that is still being set up, whose SPF record is just one of its steps.
+ * The first domain always counts, because alerts and rewritten senders use it.
+ */
+static bool is_unfinished(const struct context *ctx, const struct path_checks *checks, const char *domain)
+{
+	const struct path_check *check = path_checks_get(checks, domain);
+
+	return (check == NULL || check->is_new) && strcmp(domain, ctx->settings->first_domain.text) != 0;
+}
+
 /* --- Overall state --- */
 
 static enum evidence_state best_exit_state(const struct context *ctx, const struct health_inputs *inputs)
@@ -195,12 +207,17 @@ static enum evidence_state worse(enum evidence_state a, enum evidence_state b)
 	return a == EVIDENCE_BROKEN || b == EVIDENCE_VERIFIED ? a : b;
 }
 
-enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs)
+enum evidence_state outbound_state(
+        const struct context *ctx, const struct health_inputs *inputs, const struct path_checks *checks)
 {
 	enum evidence_state state = worse(port_state(ctx, inputs), best_exit_state(ctx, inputs));
 
-	for (unsigned i = 0; i < ctx->settings->domain_count; i++)
-		state = worse(state, outbound_spf(ctx, inputs, ctx->settings->domains[i].text).state);
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		const char *domain = ctx->settings->domains[i].text;
+
+		if (!is_unfinished(ctx, checks, domain))
+			state = worse(state, outbound_spf(ctx, inputs, domain).state);
+	}
 	return state;
 }
 
@@ -265,9 +282,9 @@ static void check_spf(struct warning_scan *scan, const char *domain)
 	const struct spf_health health = outbound_spf(scan->ctx, scan->inputs, domain);
 	struct finding *finding;
 
-	if (health.state != EVIDENCE_BROKEN)
+	if (health.state != EVIDENCE_BROKEN || is_unfinished(scan->ctx, scan->checks, domain))
 		return;
-	finding = warning_add(scan, FINDING_SPF_LACKS_EXIT, health.missing_exit->key, NULL);
+	finding = warning_add(scan, FINDING_SPF_LACKS_EXIT, health.missing_exit->key, &health.found->error);
 	finding_set_name(finding->domain, domain);
 	finding->address = health.missing_exit->address;
 }
@@ -276,8 +293,8 @@ static void check_former_exits(struct warning_scan *scan, const char *domain)
 {
 	const struct exit_monitor *exits = scan->inputs->exits;
 
-	for (unsigned i = 0; i < exits->used_count; i++) {
-		const struct address *address = &exits->used[i];
+	for (unsigned i = 0; i < exits->used.count; i++) {
+		const struct address *address = &exits->used.list[i];
 		const struct spf_sender *sender = exit_monitor_spf_sender(scan->ctx, domain, address);
 		struct finding *finding;
 

@@ -49,11 +49,12 @@ bool outbound_is_listening(const struct health_inputs *inputs);
 bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
- * Returns the overall state of outbound mail. It is broken if the smarthost port, every exit or any SPF
- * record is broken, or if mail is stuck or keeps bouncing. It is verified only if a recent message did not
- * bounce and the latest one was not deferred.
+ * Returns the overall state of outbound mail. It is broken if the smarthost port, every exit or the SPF
+ * record of a domain in use is broken, or if mail is stuck or keeps bouncing. It is verified only if a recent
+ * message did not bounce and the latest one was not deferred.
  */
-enum evidence_state outbound_state(const struct context *ctx, const struct health_inputs *inputs);
+enum evidence_state outbound_state(
+        const struct context *ctx, const struct health_inputs *inputs, const struct path_checks *checks);
 
 /* Adds the warnings about outbound mail. */
 void outbound_warnings_add(struct warning_scan *scan);

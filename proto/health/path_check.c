@@ -334,8 +334,7 @@ static struct finding diagnose_mx_pointing_to_us(const struct path *path)
 
 	finding = finding_worse(finding, mx_guard_after_change(path->ctx, inputs->members, path->mx,
 	                                         path->serving, path->serving_count));
-	return finding_worse(
-	        finding, domain_diagnose_hosts(path->ctx, inputs, path->domain, path->mx->preference));
+	return finding_worse(finding, domain_diagnose_hosts(inputs, path->domain, path->mx->preference));
 }
 
 static struct finding diagnose_mx(const struct path *path)
@@ -349,7 +348,7 @@ static struct finding diagnose_mx(const struct path *path)
 		return advise_adding_mx(path, plain_finding(FINDING_MX_ABSENT));
 	if (mx_points_to_member(path->mx, path->ctx->key))
 		return diagnose_mx_pointing_to_us(path);
-	finding = domain_find_alias(path->inputs, path->domain);
+	finding = domain_find_wrong_name(path->ctx, path->inputs, path->domain);
 	if (finding.code != FINDING_NONE)
 		return finding;
 	if (path->mx->verdict == MX_VERDICT_MEMBER)

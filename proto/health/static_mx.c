@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "proto/health/absent_friends.h"
+#include "proto/health/domain_findings.h"
 
 /* Inputs for checking one static MX host. */
 struct comparison {
@@ -116,7 +117,7 @@ static struct finding diagnose_addresses(const struct comparison *comparison, co
 	if (host->status == MX_HOST_STATIC_UNRESOLVED)
 		return finding_pending("mx", &host->reason);
 	if (host->address_count == 0)
-		return wrong_addresses("none", NULL);
+		return wrong_addresses(host->has_zone_appended ? "appended" : "none", NULL);
 	for (unsigned i = 0; i < host->address_count; i++) {
 		const struct relay_health *relay = relay_at(comparison, &host->addresses[i]);
 		struct finding finding = wrong_addresses(relay != NULL ? "wrong_host" : NULL, relay);
@@ -129,22 +130,25 @@ static struct finding diagnose_addresses(const struct comparison *comparison, co
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
-/* Returns true if `host` is KEY16.ZONE.DOMAIN, the result of omitting the final dot in a zone file. */
-static bool has_origin_appended(const char *host, const char *zone, const char *domain)
+/* Returns true if `host` is KEY16.PARENT.ORIGIN, the result of omitting the final dot in a zone file. */
+static bool has_origin_appended(const char *host, const char *parent, const char *origin)
 {
 	char appended[2 * (DOMAIN_LENGTH_MAX + 1) + 1];
 
-	snprintf(appended, sizeof appended, ".%s.%s", zone, domain);
+	snprintf(appended, sizeof appended, ".%s.%s", parent, origin);
 	return strcmp(host + strcspn(host, "."), appended) == 0;
 }
 
-static bool lacks_final_dot(const struct settings *settings, const char *host, const char *domain)
+static bool lacks_final_dot(
+        const struct settings *settings, const struct audited_host *host, const char *domain)
 {
+	const char *origin = host->zone[0] != '\0' ? host->zone : domain;
+
 	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (has_origin_appended(host, settings->pools[i].text, domain))
+		if (has_origin_appended(host->name, settings->pools[i].text, origin))
 			return true;
 	}
-	return has_origin_appended(host, domain, domain);
+	return has_origin_appended(host->name, domain, origin);
 }
 
 /* Returns true if `host` is more likely a mistyped KEY16.POOL than a static MX. */
@@ -182,10 +186,11 @@ static struct finding diagnose_host(
 
 	if (finding.code == FINDING_NONE)
 		return diagnose_pins(comparison, host);
-	if (lacks_final_dot(settings, host->name, mx->domain))
+	if (lacks_final_dot(settings, host, mx->domain))
 		finding = finding_with_detail(finding_make(FINDING_MX_WRONG_NAME, NULL, NULL),
 		        mx->record_count > 1 ? "backup_missing_dot" : "missing_dot");
-	else if (is_mistyped(settings, host))
+	else if (is_mistyped(settings, host) ||
+	         domain_host_is_misspelled(comparison->ctx, comparison->inputs, mx->domain, host->name))
 		finding = finding_make(FINDING_MX_WRONG_NAME, NULL, NULL);
 	else if (finding.code == FINDING_PENDING)
 		return finding;

@@ -31,7 +31,7 @@ static const struct field audited_server_fields[] = {
         FLAG_FIELD(struct audited_server, is_local),
         FLAG_FIELD(struct audited_server, has_answered),
         REASON_FIELD(struct audited_server, reason),
-        LIST_FIELD(struct audited_server, records, record_count, UINT_MAX, &mx_record_schema),
+        LIST_FIELD(struct audited_server, records, record_count, MX_RECORDS_MAX, &mx_record_schema),
         FIELD(FIELD_UINT, struct audited_server, ttl_s, UINT32_MAX, .is_optional = true),
         KEYWORD_FIELD(struct audited_server, signature, signature_status_keywords),
         FIELD(FIELD_UINT, struct audited_server, expires_s, INT64_MAX),
@@ -63,6 +63,8 @@ static const struct field audited_host_fields[] = {
                 .is_optional = true),
         FIELD(FIELD_FLAG, struct audited_host, has_other_ipv4, 0, .is_appended = true),
         RECORD_FIELD(struct audited_host, tlsa, &tlsa_set_schema),
+        FIELD(FIELD_STRING, struct audited_host, zone, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct audited_host, has_zone_appended, 0, .is_appended = true),
 };
 static const struct schema audited_host_schema = {SCHEMA(struct audited_host, audited_host_fields)};
 
@@ -76,6 +78,8 @@ static const struct field domain_audit_fields[] = {
         FIELD(FIELD_FLAG, struct domain_audit, is_unregistered, 0, .is_optional = true),
         RECORD_FIELD(struct domain_audit, planned, &audited_host_schema),
         FIELD(FIELD_UINT, struct domain_audit, negative_ttl_s, UINT32_MAX, .is_appended = true),
+        FIELD(FIELD_STRING, struct domain_audit, zone, 0, .is_optional = true),
+        FIELD(FIELD_FLAG, struct domain_audit, has_other_implicit_mx, 0, .is_appended = true),
 };
 const struct schema domain_audit_schema = {SCHEMA(struct domain_audit, domain_audit_fields)};
 

@@ -78,7 +78,9 @@ struct audited_host {
 	struct reason reason; /* its reply, or why there is none */
 	struct address addresses[AUDIT_ADDRESSES_MAX]; /* complete only if MX_HOST_STATIC */
 	unsigned address_count;
-	struct tlsa_set tlsa; /* if MX_HOST_STATIC */
+	struct tlsa_set tlsa;             /* if MX_HOST_STATIC */
+	char zone[DOMAIN_LENGTH_MAX + 1]; /* if MX_HOST_STATIC: as in struct domain_audit */
+	bool has_zone_appended;           /* it has no address, but NAME.ZONE does */
 };
 
 static inline bool audited_host_is_static(const struct audited_host *host)
@@ -98,11 +100,13 @@ enum delegation_security {
 };
 
 struct domain_audit {
+	char zone[DOMAIN_LENGTH_MAX + 1]; /* the zone that contains the name; "" if unknown or a registry */
 	enum delegation_security security;
-	struct reason reason;    /* why there are no servers, or else why `security` is unknown */
-	bool resolver_answers;   /* direct queries failed, but our resolver returned an MX record */
-	bool is_unregistered;    /* the registry answers that the domain does not exist */
-	bool is_own_implicit_mx; /* the domain has no MX, and its address records point to our server */
+	struct reason reason;       /* why there are no servers, or else why `security` is unknown */
+	bool resolver_answers;      /* direct queries failed, but our resolver returned an MX record */
+	bool is_unregistered;       /* the registry answers that the domain does not exist */
+	bool is_own_implicit_mx;    /* the domain has no MX, and its address records point to our server */
+	bool has_other_implicit_mx; /* it has no MX, and may have addresses that point elsewhere */
 
 	struct audited_server *servers; /* from the NS sets of the parent and of the zone itself; owned */
 	unsigned server_count;

@@ -22,6 +22,8 @@ static const struct field sender_fields[] = {
         FIELD(FIELD_FLAG, struct spf_sender, is_listed, 0, .is_optional = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_offered, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_in_pool, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_removable, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct spf_sender, has_term, 0, .is_appended = true),
 };
 static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
 
@@ -36,6 +38,7 @@ static const char *const exit_hosts[EXIT_HOSTS] = {
         [EXIT_HOST_FREE] = "free",
         [EXIT_HOST_RIGHT] = "right",
         [EXIT_HOST_STALE] = "stale",
+        [EXIT_HOST_CLAIMED] = "claimed",
         [EXIT_HOST_TAKEN] = "taken",
 };
 
@@ -48,6 +51,7 @@ static const struct field spf_result_fields[] = {
         FREE_TEXT_FIELD(struct spf_result, wanted),
         FREE_TEXT_FIELD(struct spf_result, unchanged),
         KEYWORD_FIELD(struct spf_result, host, exit_hosts),
+        REASON_FIELD(struct spf_result, error),
 };
 const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};
 

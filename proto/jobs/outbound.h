@@ -31,11 +31,13 @@ enum {
 /* An address from which an exit sends. */
 struct spf_sender {
 	struct address address;
-	bool is_dynamic; /* the address may change */
-	bool is_former;  /* a former exit's address; only an exact "ip4:" match counts */
-	bool is_offered; /* an exit that is not in use yet, and so is left out of `wanted` */
-	bool is_in_pool; /* result only: it is dynamic, and the request's `include` lists it */
-	bool is_listed;  /* result only: the SPF record authorizes it */
+	bool is_dynamic;   /* the address may change */
+	bool is_former;    /* a former exit's address; only an exact "ip4:" match counts */
+	bool is_removable; /* it is former, and `wanted` may drop its term (exit_monitor.h) */
+	bool is_offered;   /* it is not an exit in use, and so is not added to `wanted` */
+	bool is_in_pool;   /* result only: it is dynamic, and the request's `include` lists it */
+	bool is_listed;    /* result only: the SPF record authorizes it */
+	bool has_term;     /* result only: the record, valid or not, has an exact "ip4:" term for it */
 };
 
 struct spf_request {
@@ -48,10 +50,11 @@ struct spf_request {
 
 /* Where the name that we suggest for an exit points. */
 enum exit_host {
-	EXIT_HOST_FREE,  /* it has no address of its own */
-	EXIT_HOST_RIGHT, /* to the exit, which is the first sender */
-	EXIT_HOST_STALE, /* to a former exit */
-	EXIT_HOST_TAKEN, /* elsewhere, or it is a CNAME */
+	EXIT_HOST_FREE,    /* it has no address of its own */
+	EXIT_HOST_RIGHT,   /* to the exit, which is the first sender */
+	EXIT_HOST_STALE,   /* to a former exit that is removable */
+	EXIT_HOST_CLAIMED, /* to another former exit */
+	EXIT_HOST_TAKEN,   /* elsewhere, or it is a CNAME */
 	EXIT_HOSTS
 };
 
@@ -59,11 +62,11 @@ struct spf_result {
 	struct spf_sender senders[SPF_SENDERS_MAX]; /* same senders as in the request */
 	unsigned count;
 	bool has_record;
-	bool has_duplicate; /* there are several records, which makes all of them invalid */
-	bool uses_mx;       /* the record authorizes the domain's own MX hosts */
-	uint32_t ttl_s;     /* TTL of the SPF record */
-	/* The suggested record: the current one with missing senders and without former ones. "": no change.
-	 */
+	bool has_duplicate;  /* there are several records, which makes all of them invalid */
+	bool uses_mx;        /* the record authorizes the domain's own MX hosts */
+	uint32_t ttl_s;      /* TTL of the SPF record */
+	struct reason error; /* what makes the record unusable; if set, there is no suggestion */
+	/* The suggested record: with missing senders, and without removable ones. "": no change. */
 	char wanted[SPF_RECORD_MAX + 1];
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */

@@ -5,7 +5,8 @@
  * on offer are looked up too, because their records must be in DNS before they are used.
  *
  * A former exit's address is remembered until no SPF record lists it, because the next user of that address
- * could otherwise send mail as us.
+ * could otherwise send mail as us. But the address is only the exit's claim, and may really be another of our
+ * senders. We advise removing its term only if we saw that SPF had none when the exit claimed it.
  *
  * Effects: EFFECT_PERSIST.
  * Tasks: JOB_EXIT_PROBE and JOB_EXIT_HOST (one subject per exit key) and JOB_SPF_LOOKUP.
@@ -18,6 +19,7 @@
 #include "proto/task.h"
 
 #define PERSIST_EXIT_ADDRESS "exit-address "
+#define PERSIST_ADDED_ADDRESS "added-address "
 #define PERSIST_NEW_EXIT "new-exit "
 
 enum {
@@ -45,13 +47,18 @@ struct exit_target {
 	bool is_host_proposed;   /* we chose that name; otherwise the exit reported it */
 };
 
+struct exit_addresses {
+	struct address list[USED_ADDRESSES_MAX];
+	unsigned count;
+};
+
 /* Zero-initialize before use. */
 struct exit_monitor {
 	struct exit_target targets[EXIT_TARGETS_MAX]; /* exits whose cards we have, sorted by key */
 	unsigned count;
-	struct address used[USED_ADDRESSES_MAX]; /* addresses of current and former exits */
-	unsigned used_count;
-	bool had_no_exits; /* at the previous run */
+	struct exit_addresses used;  /* of current and former exits */
+	struct exit_addresses added; /* of exits and offers, if SPF had no term for them at first */
+	bool had_no_exits;           /* at the previous run */
 	/* When the first exit was added (Unix time); 0 if unknown, or once the mail server has logged in. */
 	int64_t new_since_s;
 };
@@ -59,8 +66,8 @@ struct exit_monitor {
 /* Returns the exit's source address, or an empty one if unknown. `report` may be NULL. */
 struct address exit_address(const struct card *card, const struct exit_report *report);
 
-/* Restores a record of the kind PERSIST_EXIT_ADDRESS. */
-void exit_monitor_restore(struct exit_monitor *monitor, struct bytes value);
+/* Restores a record of the kind PERSIST_EXIT_ADDRESS to `used`, or PERSIST_ADDED_ADDRESS to `added`. */
+void exit_addresses_restore(struct exit_addresses *addresses, struct bytes value);
 
 /* Restores the record PERSIST_NEW_EXIT. */
 void exit_monitor_restore_new(struct exit_monitor *monitor, struct bytes value);
@@ -74,6 +81,12 @@ const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, c
 
 /* Returns true if no expected exit has `address`. */
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
+
+/* Returns true if we send through an exit, or are about to. */
+bool exit_monitor_expects_any(const struct exit_monitor *monitor);
+
+/* Returns the result of the last SPF lookup for `domain`, or NULL if there was none or it failed. */
+const struct spf_result *exit_monitor_spf(const struct context *ctx, const char *domain);
 
 /* Returns what the last SPF lookup for `domain` found for `address`, or NULL if it has no answer. */
 const struct spf_sender *exit_monitor_spf_sender(

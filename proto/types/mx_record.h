@@ -8,6 +8,8 @@
 
 #include "proto/types/domain.h"
 
+enum { MX_RECORDS_MAX = 64 }; /* for one domain */
+
 struct mx_record {
 	uint16_t preference;
 	/*

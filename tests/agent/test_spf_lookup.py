@@ -62,7 +62,6 @@ def test_suggests_no_change_if_record_lists_exit(look_up, terms):
         f"a a:far.{DOMAIN} ptr exists:%{{i}}.{DOMAIN} ~all",
         "ip4:203.0.113.64/29 ip4:203.0.113.76 ip6:cb00:714d::/32 ?all",
         f"~ip4:{EXIT} +all",
-        f"ip4:nonsense a:vps.{DOMAIN}",
         f"-all include:yes.{DOMAIN}",
         f"include:vps.{DOMAIN} include:yes.{DOMAIN}",
         f"include:loop.{DOMAIN} +all",
@@ -76,9 +75,29 @@ def test_prepends_unlisted_exit_to_existing_record(look_up, terms):
     assert found["wanted"] == f"v=spf1 ip4:{EXIT} {terms}"
 
 
-def test_suggests_softfail_record_if_none_exists(look_up):
+@pytest.mark.parametrize(
+    "term",
+    "ipv4:192.0.2.1 ip4:nonsense ip4:192.0.2.1/33 ip4:2001:db8::1 ip6:192.0.2.1 192.0.2.1 a:192.0.2.1 mx, "
+    "include: include redirect:x.example -all; all:x".split(),
+)
+def test_invalid_term_is_named_and_not_copied(look_up, term):
+    found = look_up(f"v=spf1 ip4:{EXIT} {term} ~all")
+    assert found["error"] == f"invalid term: {term}"
+    assert not found["senders"][0].get("is_listed") and found["wanted"] == found["unchanged"] == ""
+
+
+@pytest.mark.parametrize("lookups, term", [(9, f"include:yes.{DOMAIN}"), (10, f"ip4:{EXIT}")])
+def test_include_must_fit_within_ten_lookups(look_up, lookups, term):
+    terms = " ".join(f"mx:{number}.{DOMAIN}" for number in range(lookups))
+    found = look_up(
+        f"v=spf1 {terms}", senders=[{"address": EXIT, "is_dynamic": True}], include=f"yes.{DOMAIN}"
+    )
+    assert found["wanted"] == f"v=spf1 {term} {terms}"
+
+
+def test_suggests_neutral_record_if_none_exists(look_up):
     found = look_up(senders=[{"address": EXIT}, {"address": EXIT6}])
-    assert not found["has_record"] and found["wanted"] == f"v=spf1 ip4:{EXIT} ip6:{EXIT6} ~all"
+    assert not found["has_record"] and found["wanted"] == f"v=spf1 ip4:{EXIT} ip6:{EXIT6} ?all"
 
 
 @pytest.mark.parametrize(
@@ -120,10 +139,20 @@ def test_failed_address_lookup_does_not_mean_unlisted(net, look_up):
     ],
 )
 def test_former_exit_is_found_by_its_address_and_left_out(look_up, terms, is_listed):
-    found = look_up(f"v=spf1 {terms}", senders=[{"address": EXIT, "is_former": True}, {"address": EXIT6}])
+    found = look_up(
+        f"v=spf1 {terms}",
+        senders=[{"address": EXIT, "is_former": True, "is_removable": True}, {"address": EXIT6}],
+    )
     assert found["senders"][0].get("is_listed", False) == is_listed
     kept = [term for term in terms.split() if not (is_listed and EXIT in term)]
     assert found["wanted"].split() == ["v=spf1", f"ip6:{EXIT6}", *kept]
+
+
+def test_address_that_a_former_exit_only_claimed_stays(look_up):
+    found = look_up(
+        f"v=spf1 ip4:{EXIT} -all", senders=[{"address": EXIT, "is_former": True}, {"address": EXIT6}]
+    )
+    assert found["senders"][0]["is_listed"] and found["wanted"] == f"v=spf1 ip6:{EXIT6} ip4:{EXIT} -all"
 
 
 def test_offered_exit_is_checked_but_not_added(look_up):
@@ -140,6 +169,7 @@ def test_offered_exit_is_checked_but_not_added(look_up):
         (f'vps A {EXIT}\nvps TXT "v=spf1 a -all"', "right", True),
         (f'vps A {EXIT}\nvps TXT "v=spf1 -all"', "right", False),
         ('vps A 203.0.113.78\nvps TXT "v=spf1 a -all"', "stale", True),
+        ("vps A 203.0.113.80", "claimed", False),
         ("vps A 203.0.113.79", "taken", False),
         (f"vps AAAA {EXIT6}", "taken", False),
         (f"vps CNAME www\nwww A {EXIT}", "taken", False),
@@ -148,6 +178,10 @@ def test_offered_exit_is_checked_but_not_added(look_up):
 def test_exit_name_is_free_only_without_records_of_its_own(net, job, records, state, is_listed):
     configure()
     host(net, {ONE: records})
-    senders = [{"address": EXIT}, {"address": "203.0.113.78", "is_former": True}]
+    senders = [
+        {"address": EXIT},
+        {"address": "203.0.113.78", "is_former": True, "is_removable": True},
+        {"address": "203.0.113.80", "is_former": True},
+    ]
     found = job("exit-host", domain=f"vps.{DOMAIN}", senders=senders)
     assert (found["host"], found["senders"][0].get("is_listed", False)) == (state, is_listed)

@@ -66,39 +66,9 @@ def test_lists_failures_before_skipped_checks(doctor):
         ("20-permissions", "find() { return 1; }"),
         ("25-meshd", "ss() { return 1; }"),
         ("40-setup", "relay=yes vpn_device=''"),
-        ("60-spf", "domains=luz.example; mx_of() { :; }"),
         ("62-mta-sts", "domains=luz.example; mx_of() { :; }"),
         ("62-mta-sts", """domains=luz.example; mx_of() { echo '{"status": "ok", "sts": "unknown"}'; }"""),
     ],
 )
 def test_tool_failure_is_reported_as_not_run(doctor, check, code):
     assert codes(doctor(code, check)) == [NOT_RUN]
-
-
-def spf_check(addresses="public4=203.0.113.21 public6=''", old_mx=False, **result):
-    hosts = '{"host": "mail.luz.example"}, ' * old_mx + '{"host": "kkkkkkkkkkkkkkkk.luz.example"}'
-    lookup = f"echo '{json.dumps(result)}'" if result else "return 1"
-    return f"""domains=luz.example key={"k" * 58} {addresses}
-        mx_of() {{ echo '{{"status": "ok", "records": [{hosts}]}}'; }}
-        meshd_job() {{ cat >/dev/null; {lookup}; }}"""
-
-
-def test_suggests_unlisted_addresses_for_spf_record_using_mx(doctor):
-    senders = [{"address": "203.0.113.21", "is_listed": True}, {"address": "2001:db8::21"}]
-    _, (finding,) = doctor(spf_check(uses_mx=True, senders=senders), "60-spf")
-    assert finding["remedy"].endswith("after v=spf1:\n  ip6:2001:db8::21")
-
-
-@pytest.mark.parametrize(
-    "check, expected",
-    [
-        (spf_check(uses_mx=True, senders=[{"address": "203.0.113.21", "is_listed": True}]), []),
-        (spf_check(uses_mx=False, senders=[{"address": "203.0.113.21"}]), []),
-        (spf_check("dynamic=yes", old_mx=True, uses_mx=True), []),
-        (spf_check("dynamic=yes", uses_mx=True), [NOT_RUN]),
-        (spf_check(uses_mx=True, has_duplicate=True), [NOT_RUN]),
-        (spf_check(), [NOT_RUN]),
-    ],
-)
-def test_other_spf_records(doctor, check, expected):
-    assert codes(doctor(check, "60-spf")) == expected

@@ -338,10 +338,9 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
             if re.search(r"delete|remove|deny|meshctl block", each["remedy"], re.I)
         }
 
-    is_the_proof = {"disk_full", "mx_host_harmful", "friend_left", "friend_removed_us"}
+    is_the_proof = {"disk_full", "friend_left", "friend_removed_us"}
     asks_the_operator = {
         "relays_not_connected",
-        "mx_host_untested",
         "mta_no_postmaster",
         "friend_request",
         "spf_lists_former_exit",
@@ -474,11 +473,6 @@ def test_remedy_omits_inapplicable_commands(render, language, code, words, works
     assert words in remedy_of(render, code, language=language, **works)
     remedy = remedy_of(render, code, language=language, **is_refused)
     assert words not in remedy and all(remedy.split("\n"))
-
-
-def test_remedy_shows_ttl_of_old_mx(render):
-    domains = [{"domain": "other.example", "mx_ttl_s": 60}, {"domain": "luz.example", "mx_ttl_s": 7 * 86400}]
-    assert "TTL: 7d" in remedy_of(render, "mx_host_untested", domains=domains)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -5,7 +5,7 @@ Findings are identified as CODE or CODE/DETAIL. The prefix "doctor:" marks one t
 doctor`, or that `status` reports as the cause of another finding. Remedies are parsed as follows:
 
       COMMAND          an indented command, run locally unless the line above says otherwise
-      DOMAIN. MX ...   a DNS record to publish
+      meshctl dns      its changes are made
     On NAME, ...       the commands below run on NAME's machine
     If ...             this and all later steps apply only if no action has been taken yet
 
@@ -18,7 +18,7 @@ import itertools
 import json
 import re
 
-from tests.support import sandbox
+from tests.support import dns_table, sandbox
 from tests.support.community import SECONDS, with_yes_flag, finding_names
 from tests.support.remedy import fix_commands, refers_to_doctor, steps_in
 from tests.support.sandbox import wait_until
@@ -209,7 +209,7 @@ class Operator:
         if finding.explained_by:
             self._follow(name, Finding(f"doctor:{finding.explained_by}", finding.remedy))
             return
-        has_acted = self._set_records(finding.remedy)
+        has_acted = False
         if finding.code in self._actions:
             self._actions[finding.code](finding)
             has_acted = True
@@ -224,12 +224,6 @@ class Operator:
         else:
             self._followed.pop()  # the doctor may know more later
             self._next_remedy = sandbox.clock.monotonic() + DOCTOR_PAUSE_SECONDS
-
-    def _set_records(self, remedy):
-        records = re.findall(r"^  (\S+)\. MX (.*)$", remedy, re.M)
-        for domain in {domain for domain, _ in records}:
-            self._community.set_mx(domain, *(value for owner, value in records if owner == domain))
-        return bool(records)
 
     def _addressees(self, name, line):
         """Returns the members who should run the commands that follow this line."""
@@ -256,6 +250,8 @@ class Operator:
             findings = doctor_findings(community, addressee, self._known)
             findings = [each for each in findings if not refers_to_doctor(each.remedy)]
             return self._follow_first(addressee, findings)
+        if command == "meshctl dns":
+            return dns_table.follow(community, community[addressee])
         if command == "meshctl status":
             return self._follow_first(addressee, self._friends_problems(addressee))
         if command.startswith("meshctl why"):

@@ -89,8 +89,8 @@ def luz_joins_with_her_domain(community):
     community.run("luz", f"meshctl domain add {LUZ}")
     community.run("luz", "meshctl setup home --yes")
     community.mail.deliver(f"marta@{LUZ}")
-    community.wait_for_status("luz", community.mx("luz"))
-    community.run("luz", "meshctl status")
+    community.wait_for_status("luz", "meshctl dns")
+    assert community.mx("luz") in community.run("luz", "meshctl dns")
 
 
 def luz_changes_her_mx(community):

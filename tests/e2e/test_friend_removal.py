@@ -84,7 +84,7 @@ class Scenario:
         community["luz"].sh(f"systemctl stop {INGRESS}")
         queue_at(community, "ana", 3)
         output = community.run("luz", "meshctl friend remove ana")
-        assert re.search(rf"^  \w+\.{LUZ}\. A {community['ana'].public}$", output, re.M)
+        assert "still points to ana" in output and "meshctl dns" in output
         output = community.run("ana", "meshctl friend remove luz")
         assert "3 messages queued here for luz" in output and f"New mail for {LUZ} is now deferred" in output
         wait_until_ana_defers(community)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Two members relay for each other with manual DNS records (SPEC 9.10), then move to a pool.
 
-Each runs a relay in front of Postfix. The tests publish only the records that `meshctl status` prints.
+Each runs a relay in front of Postfix. The tests publish only the records that `meshctl dns` prints.
 """
 
 import re
@@ -45,8 +45,9 @@ def static_host(community, name):
     return f"{community.status(name)['mx_label']}.{name}.example"
 
 
-def records_in(text):
-    return re.findall(r"^ *(\S+\. (?:A|MX) .*)$", text, re.M)
+def listed(community, name, state):
+    """Returns the records that `meshctl dns` lists with this state."""
+    return {each["line"] for each in community.query(name, "dns")["dns_records"] if each["state"] == state}
 
 
 def set_records(community, name, *records, has_old_mx=False):
@@ -80,7 +81,7 @@ def check_until_green(community, name):
     )
 
 
-def test_status_prints_the_records_and_then_mail_arrives(community):
+def test_dns_prints_the_records_and_then_mail_arrives(community):
     for name in NAMES:
         host = static_host(community, name)
         wanted = {f"{host}. A {community[each].public}" for each in NAMES} | {
@@ -88,7 +89,7 @@ def test_status_prints_the_records_and_then_mail_arrives(community):
         }
 
         def has_records(findings):
-            return findings and set(records_in(findings[0].get("remedy", ""))) == wanted
+            return findings and listed(community, name, "missing") == wanted
 
         check_until(community, name, has_records)
         set_records(community, name, *wanted, has_old_mx=True)
@@ -117,7 +118,8 @@ def test_reports_cname_to_static_host(community):
         f"{host}. A {community['ana'].public}",
         has_old_mx=True,
     )
-    assert f"{LUZ}. MX 50 {host}." in check_for(community, "luz", "mx_wrong_name/alias")["remedy"]
+    check_for(community, "luz", "mx_wrong_name/alias")
+    assert f"{LUZ}. MX 50 {host}." in listed(community, "luz", "missing")
 
 
 @pytest.mark.remedy("mx_addresses_wrong")
@@ -130,7 +132,7 @@ def test_stale_address_fails_and_missing_address_warns(community):
     set_records(community, "luz", mx, ana, has_old_mx=True)
     assert check_for(community, "luz", "mx_addresses_wrong/missing")["remedy"] == finding["remedy"]
     assert community.status("luz")["state"] == "mail_arrives"
-    set_records(community, "luz", mx, *records_in(finding["remedy"]), has_old_mx=True)
+    set_records(community, "luz", mx, ana, *listed(community, "luz", "missing"), has_old_mx=True)
     check_until_green(community, "luz")
 
 
@@ -171,8 +173,10 @@ def test_relay_cannot_leave_while_in_static_mx(community):
         "ana", "meshctl leave"
     )
     assert community.status("ana")["offers_relay"]
-    remedy = check_for(community, "luz", "mx_addresses_wrong/draining")["remedy"]
-    assert records_in(remedy) == [f"{static_host(community, 'luz')}. A {community['luz'].public}"]
+    check_for(community, "luz", "mx_addresses_wrong/draining")
+    assert listed(community, "luz", "remove") == {
+        f"{static_host(community, 'luz')}. A {community['ana'].public}"
+    }
     community.run("ana", "meshctl drain off")
 
 
@@ -237,9 +241,9 @@ def test_forced_key_change_is_reported_until_its_pin_is_published(community):
     assert community["luz"].sh("meshctl status", check=False).startswith("WARNING")
     sent = send_through_ana(community, "not verified|no matching DANE")
     community.set_zone(LUZ, re.sub("3 1 1 ....", "3 1 1 0000", community.zones[LUZ].replace(" 600 ", " ")))
-    remedy = check_for(community, "luz", "tlsa_mismatch/")["remedy"]
+    check_for(community, "luz", "tlsa_mismatch/")
     assert community["luz"].sh("meshctl status", check=False).startswith("CRITICAL: the TLSA records")
-    community.add_records(LUZ, *re.findall(r"^  (\S+ TLSA .*)", remedy, re.M))
+    community.add_records(LUZ, *listed(community, "luz", "missing"))
     assert follow_table(community) == ["remove TLSA"] * 3 + ["keep MX"]
     check_until_green(community, "luz")
     assert_verified(community)
@@ -266,8 +270,9 @@ def test_the_move_to_a_pool_loses_no_mail(community):
     check_until(
         community, "luz", lambda _: community.status("luz")["domains"][0]["static_mx"]["is_pool_ready"]
     )
-    records = records_in(community.wait_for_status("luz", f"{POOL} is ready"))
-    assert records == [f"{LUZ}. MX 50 {community.mx('luz')}."]
+    community.wait_for_status("luz", f"{POOL} is ready")
+    records = listed(community, "luz", "change")
+    assert records == {f"{LUZ}. MX 50 {community.mx('luz')}."}
     set_records(community, "luz", *records)
     community.registrar.sh("systemctl restart unbound")
     community.mail.wait(sent + community.mail.send(f"marta@{LUZ}", "marta@ana.example"))

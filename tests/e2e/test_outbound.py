@@ -375,7 +375,8 @@ def test_a_helo_name_in_our_domain_gets_an_spf_record(community, luz):
 @pytest.mark.remedy("spf_lacks_exit")
 def test_exit_missing_from_spf(community):
     outbound_setup.publish_spf(community, f'{LUZ}. TXT "v=spf1 mx -all"')
-    outbound_setup.publish_spf(community, check_for(community, "spf_lacks_exit")["remedy"])
+    assert fix_commands(check_for(community, "spf_lacks_exit")["remedy"]) == ["meshctl dns"]
+    dns_table.follow(community, community["luz"])
     check_until_gone(community, "spf_lacks_exit")
 
 

@@ -2,7 +2,7 @@
 """A simulated operator who runs the getting-started steps, then exactly what meshctl prints:
 
     COMMAND                    an indented command to run
-    NAME. A|MX VALUE           a DNS record to publish
+    meshctl dns                its changes are made
     If ...                     this and later lines apply only if no action has been taken yet
     To roll back instead ...   everything from here on is ignored
 
@@ -14,6 +14,7 @@ import time
 
 from tests.hosts import servers
 from tests.hosts.host import DOMAIN, INIT
+from tests.support import dns_table
 from tests.support.community import SECONDS, with_yes_flag, finding_names
 from tests.support.sandbox import wait_until
 
@@ -36,6 +37,12 @@ _MOVES_SERVER = re.compile(r"postconf|postfix|systemctl restart postfix|meshctl 
 
 def _is_expected(finding):
     return not _EXPECTED.isdisjoint(finding_names(finding))
+
+
+def _advice_of(finding):
+    """Identifies a piece of advice. What `meshctl dns` lists depends on the problem."""
+    remedy = finding.get("remedy", "")
+    return finding["code"], remedy, finding["text"] if "meshctl dns" in remedy else ""
 
 
 class Refused(Exception):
@@ -108,7 +115,7 @@ class Operator:
         first_seen, followed = {}, set()
 
         def is_due(finding):
-            advice, now = (finding["code"], finding.get("remedy")), time.monotonic()
+            advice, now = _advice_of(finding), time.monotonic()
             has_lasted = now > first_seen.setdefault(advice, now) + GRACE_SECONDS
             return finding.get("remedy") and advice not in followed and (has_lasted or _is_expected(finding))
 
@@ -121,7 +128,7 @@ class Operator:
 
         what = "luz's status is green, or has a new remedy"
         while (finding := wait_until(what, next_step, SECONDS, CHECK_PAUSE_SECONDS)) is not True:
-            followed.add((finding["code"], finding["remedy"]))
+            followed.add(_advice_of(finding))
             self._act_on(finding)
 
     def _act_on(self, finding):
@@ -130,8 +137,6 @@ class Operator:
         self.codes.update(finding_names(finding), [finding.get("explained_by")])
         if not _is_expected(finding):
             self.remedies.append(finding["code"])
-        if not self._host.is_reachable and "only if senders can reach" in finding["text"]:
-            self._host.records = [each for each in self._host.records if each[1] != "MX"]
         self._follow(finding["remedy"], cause=finding["text"])
 
     # --- following advice ---
@@ -143,7 +148,6 @@ class Operator:
         for part in re.split(r"^(?=If )", text, flags=re.M):
             if has_acted and part.startswith("If "):
                 break
-            has_acted |= self._enter_records(part)
             has_acted |= self._host.server.move(" ".join(part.split()))
             for command in self._commands_in(part):
                 if command not in (skip, "systemctl restart docker"):  # Docker is simulated: see manual_steps
@@ -171,6 +175,9 @@ class Operator:
                 yield command
 
     def _run_command(self, command):
+        if command == "meshctl dns":
+            self._edit_zone()
+            return
         if not _MOVES_SERVER.match(command) and command != "meshctl check":
             self.remedies.append(command)
         if command.startswith("meshctl setup"):
@@ -181,13 +188,10 @@ class Operator:
         if not has_succeeded and not is_report:
             raise RuntimeError(f"the printed command `{command}` failed: {output}")
 
-    def _enter_records(self, text):
-        """Publishes the printed records. Except for MX, they replace those of the same name and type."""
+    def _edit_zone(self):
         host = self._host
-        printed = re.findall(r"^ *(\S+)\. (A|AAAA|MX|TXT) (.*)$", text, re.M)
-        replaced = {(owner, kind) for owner, kind, _ in printed if kind != "MX"}
-        host.records = [each for each in host.records if each[:2] not in replaced and each not in printed]
-        host.records += printed
-        if printed:
-            host.publish_zone()
-        return bool(printed)
+        zone = "\n".join(f"{owner}. {kind} {value}" for owner, kind, value in host.records)
+        zone = dns_table.apply(zone, dns_table.read(lambda line: self.run(line)[1]), DOMAIN)
+        records = (line.split(" ", 2) for line in zone.splitlines())
+        host.records = [(dns_table.absolute(name, DOMAIN)[:-1], *rest) for name, *rest in records]
+        host.publish_zone()

@@ -57,6 +57,7 @@ class Member(System):
             "Paste its": "",
             "To continue, enter your address": EXTERNAL_SENDER,
             "Allow this friend": "y",
+            "Are all its mailboxes here": "y",
             "Make these changes?": "y",
             "Restore this backup?": "y",
         }

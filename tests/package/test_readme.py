@@ -226,12 +226,11 @@ def test_move_the_mx(friends):
     for command in step("## 3.", POOL_PAGE):
         domain = friends[command[0]].domain
 
-        def printed_mx():
-            output = friends.run([command])
-            return [each for each in records_in(output) if re.fullmatch(rf"\S+ MX .*{POOL}\.", each)]
+        def has_moved():
+            friends.set_zone(domain, dns_table.apply(friends.zones[domain], friends.run([command]), domain))
+            return POOL in friends.zones[domain]
 
-        records = wait_until(f"status prints the MX of {domain} in the pool", printed_mx, SECONDS, 4)
-        friends.set_zone(domain, re.sub(r".* MX 50 .*\n", "", friends.zones[domain]) + records[0])
+        wait_until(f"the MX of {domain} is in the pool", has_moved, SECONDS, 4)
     for member in friends.members.values():
         wait_until(
             f"{member.name} has moved to the pool",

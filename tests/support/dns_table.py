@@ -16,28 +16,61 @@ def rows(screen, domain):
     return [Row(*each) for each in _ROW.findall(rest.partition("DNS records for ")[0]) if heading]
 
 
-def _absolute(name, domain):
+def absolute(name, domain):
     return f"{domain}." if name == "@" else name if name.endswith(".") else f"{name}.{domain}."
 
 
-def _is_replaced(line, row, domain):
+def _value_for(row, line, domain):
+    """Returns the value on a line of a zone file if it has the row's name and type, else None."""
     fields = re.match(r"(\S+)\s+(?:\d+\s+)?([A-Z]+)\s+(.*)", line)
-    if not fields or (_absolute(fields[1], domain), fields[2]) != (_absolute(row.name, domain), row.type):
-        return False
-    value = fields[3]
+    if not fields or (absolute(fields[1], domain), fields[2]) != (absolute(row.name, domain), row.type):
+        return None
+    if row.type != "MX":
+        return fields[3]
+    preference, host = fields[3].split()
+    return f"{preference} {absolute(host, domain)}"
+
+
+def _replaced(lines, row, domain):
+    """Returns the lines that the row replaces or removes."""
+    values = {line: value for line in lines if (value := _value_for(row, line, domain))}
+
+    def with_same_word(index):
+        return [line for line in values if values[line].split()[index] == row.value.split()[index]]
+
+    if row.state != "change":
+        return [line for line in values if row.state == "remove" and values[line] == row.value]
     if row.type == "MX":
-        preference, host = value.split()
-        value = f"{preference} {_absolute(host, domain)}"
-    if row.state == "change":  # an SPF record, an MX with the same preference, or an address
-        return row.type not in ("TXT", "MX") or value.split()[0] == row.value.split()[0]
-    return row.state == "remove" and value == row.value
+        return with_same_word(1) or with_same_word(0)  # the same host, or else the same preference
+    return with_same_word(0) if row.type == "TXT" else list(values)
 
 
 def apply(zone, screen, domain):
     """Returns the text of a zone after making the changes that the screen asks for."""
     lines = zone.splitlines()
     for row in rows(screen, domain):
-        lines = [line for line in lines if not _is_replaced(line, row, domain)]
+        replaced = _replaced(lines, row, domain)
+        lines = [line for line in lines if line not in replaced]
         if row.state in ("missing", "change", "optional"):
             lines.append(f"{row.name} {row.type} {row.value}")
     return "".join(f"{line}\n" for line in lines)
+
+
+def read(run):
+    """Returns the screen of `meshctl dns` for an operator who has all the mailboxes, and says so if asked.
+
+    `run` runs a command line and returns its output.
+    """
+    screen = run("meshctl dns")
+    return run("meshctl dns --move all") if "mailboxes" in screen else screen
+
+
+def follow(world, machine):
+    """Makes the changes that read() shows on `machine`. Returns whether there were any."""
+    screen, has_changed = read(machine.sh), False
+    print(screen)
+    for domain in re.findall(r"^DNS records for (\S+)\. ", screen, re.M):
+        if any(row.state in ("missing", "change", "remove") for row in rows(screen, domain)):
+            world.set_zone(domain, apply(world.zones[domain], screen, domain))
+            has_changed = True
+    return has_changed

@@ -302,8 +302,8 @@ def test_new_friend_is_healthy_with_only_local_relay(story, build):
 
 
 def test_new_friend_becomes_second_relay(story):
-    printed = records_in(story["home"].type_until("meshctl status", f" A {story['rosa'].public}"))
-    story.add_records(DOMAIN, *printed)
+    story["home"].type_until("meshctl status", "has no address for rosa", "meshctl dns")
+    story.publish(DOMAIN, story["home"].type("meshctl dns"))
     send_via_relay(story, "rosa", MARTA)
     story["home"].type_until("meshctl check", "mail is arriving", "OK: ")
 

@@ -14,9 +14,9 @@ import socket
 
 import pytest
 
-from tests.package.member import SECONDS, Member, records_in, step
+from tests.package.member import SECONDS, Member, step
 from tests.package.system import add_unpacked, allow_network_sysctls, clear_host_config
-from tests.support import dnssec, sandbox
+from tests.support import dns_table, dnssec, sandbox
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, World, add_address
@@ -109,7 +109,8 @@ def join(world, build):
     vps.type("meshctl setup relay", "Done.")
     world.set_zone(home.domain, f"mail A {home.public}")
     home.type(f"meshctl domain add {home.domain}")
-    world.add_records(home.domain, *records_in(home.type_until("meshctl status", ". MX 5")))
+    home.type_until("meshctl status", "meshctl dns")
+    dns_table.follow(world, home)
     home.type("meshctl check")
 
 

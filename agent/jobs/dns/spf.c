@@ -313,13 +313,71 @@ static bool has_ip4_term(const struct policy *policy, const struct address *addr
 	return false;
 }
 
-static bool is_for_former_sender(const char *term, const struct spf_result *found)
+static bool is_removable(const char *term, const struct spf_result *found)
 {
 	for (unsigned i = 0; i < found->count; i++) {
-		if (found->senders[i].is_former && is_ip4_term(term, &found->senders[i].address))
+		if (found->senders[i].is_removable && is_ip4_term(term, &found->senders[i].address))
 			return true;
 	}
 	return false;
+}
+
+/* --- Syntax (RFC 7208 12) --- */
+
+static bool is_valid_network(const char *argument, unsigned address_bytes)
+{
+	struct address network;
+
+	return argument[0] == ':' &&
+	       address_parse(argument + 1, strcspn(argument + 1, "/"), &network) == RESULT_OK &&
+	       network.length == address_bytes && is_in_network(&network, &network, argument);
+}
+
+/* Checks an argument that has to be `separator` and a name. Macros are not checked. */
+static bool is_valid_target(const char *argument, char separator)
+{
+	char name[DNS_NAME_SIZE];
+	const char *top;
+
+	if (argument[0] != separator)
+		return false;
+	if (strchr(argument, '%') != NULL)
+		return true;
+	top = read_name(argument, "", name) ? strrchr(name, '.') : NULL;
+	return top != NULL && top[strspn(top, ".0123456789")] != '\0';
+}
+
+static bool is_valid_term(const char *term)
+{
+	const char *argument = term + strcspn(term, ":/=");
+
+	if (argument_of(term, "ip4") != NULL)
+		return is_valid_network(argument, ADDRESS_V4_BYTES);
+	if (argument_of(term, "ip6") != NULL)
+		return is_valid_network(argument, ADDRESS_V6_BYTES);
+	if (argument_of(term, "redirect") != NULL)
+		return is_valid_target(argument, '=');
+	if (argument[0] == '=')
+		return true; /* receivers ignore unknown modifiers */
+	if (argument_of(term, "include") != NULL || argument_of(term, "exists") != NULL)
+		return is_valid_target(argument, ':');
+	if (needs_lookup(term))
+		return argument[0] != ':' || is_valid_target(argument, ':');
+	return argument_of(term, "all") != NULL && argument[0] == '\0';
+}
+
+/* Names the first invalid term, if any. It makes the whole record fail, wherever it is (RFC 7208 4.6). */
+static struct reason find_syntax_error(const struct policy *policy)
+{
+	char term[TERM_SIZE], text[sizeof "invalid term: " + TERM_SIZE];
+
+	for (const char *rest = policy->terms; next_term(&rest, term);) {
+		if (!is_valid_term(term)) {
+			snprintf(text, sizeof text, "invalid term: %s", term);
+			return text_reason(text);
+		}
+	}
+	return NO_REASON;
 }
 
 /* --- Suggested record --- */
@@ -339,12 +397,12 @@ static void add_term(struct buffer *record, const char *prefix, const char *rest
 
 /*
  * Appends the existing terms, merging multiple records into one with a single final "all". A domain with no
- * record gets "~all" instead of "-all", since it may have senders that the operator has forgotten.
+ * record gets "?all", which is the same as no record for senders that the operator has forgotten.
  */
 static void add_existing_terms(
         struct buffer *record, const struct policy *policy, const struct spf_result *found)
 {
-	char term[TERM_SIZE], last[TERM_SIZE] = "~all";
+	char term[TERM_SIZE], last[TERM_SIZE] = "?all";
 
 	for (const char *rest = policy->terms; next_term(&rest, term);) {
 		const char *target = argument_of(term, "redirect");
@@ -353,7 +411,7 @@ static void add_existing_terms(
 			memcpy(last, term, sizeof last);
 		else if (policy->count > 1 && target != NULL && target[0] == '=')
 			add_term(record, "include:", target + 1);
-		else if (!is_for_former_sender(term, found))
+		else if (!is_removable(term, found))
 			add_term(record, "", term);
 	}
 	if (policy->count != 1)
@@ -368,6 +426,16 @@ static bool is_listed_by_pool(
 	struct evaluation evaluation = {.client = &own_budget, .address = address};
 
 	return request->include[0] != '\0' && evaluate_name(&evaluation, request->include) == PASS;
+}
+
+/* Returns true if one more "include" would not push the record's last terms past the limit on lookups. */
+static bool has_lookup_to_spare(struct dns_client client, const char *domain, struct policy policy)
+{
+	const struct address nobody = {.length = ADDRESS_V4_BYTES};
+	struct evaluation evaluation = {.client = &client, .address = &nobody};
+
+	policy.count = 1; /* as it will be once merged */
+	return evaluate(&evaluation, domain, &policy) != NO_ANSWER && evaluation.lookups < LOOKUPS_MAX;
 }
 
 /*
@@ -426,6 +494,7 @@ static void check_senders(struct dns_client client, const struct spf_request *wa
 	found->has_duplicate = policy.count > 1;
 	found->uses_mx = uses_mx(&policy, wanted->domain);
 	found->ttl_s = policy.ttl_s;
+	found->error = find_syntax_error(&policy);
 	for (; found->count < wanted->count; found->count++) {
 		struct spf_sender *sender = &found->senders[found->count];
 		struct dns_client own_budget = client;
@@ -434,22 +503,26 @@ static void check_senders(struct dns_client client, const struct spf_request *wa
 		enum outcome outcome;
 
 		*sender = wanted->senders[found->count];
+		sender->has_term = has_ip4_term(&policy, &sender->address);
 		if (sender->is_former) {
-			sender->is_listed = has_ip4_term(&policy, &sender->address);
-			needs_change |= sender->is_listed;
+			sender->is_listed = sender->has_term;
+			needs_change |= sender->has_term && sender->is_removable;
 			continue;
 		}
-		outcome = evaluate(&evaluation, wanted->domain, &policy);
+		outcome = reason_is_set(&found->error) ? INVALID
+		                                       : evaluate(&evaluation, wanted->domain, &policy);
 		if (outcome == NO_ANSWER && !sender->is_offered) {
 			job_result_fail(result, JOB_ERROR_FAILED, own_budget.error);
 			return;
 		}
 		sender->is_listed = outcome == PASS;
 		sender->is_in_pool = !sender->is_listed && sender->is_dynamic &&
-		                     is_listed_by_pool(&client, wanted, &sender->address);
+		                     is_listed_by_pool(&client, wanted, &sender->address) &&
+		                     has_lookup_to_spare(client, wanted->domain, policy);
 		needs_change |= !sender->is_listed && !sender->is_offered;
 	}
-	if (!merge(wanted, &policy, found, needs_change ? found->wanted : found->unchanged) && needs_change)
+	if (!reason_is_set(&found->error) &&
+	        !merge(wanted, &policy, found, needs_change ? found->wanted : found->unchanged))
 		job_result_fail(result, JOB_ERROR_FAILED, text_reason("the SPF record is too long"));
 }
 
@@ -465,8 +538,11 @@ static enum exit_host classify_host(const struct dns_server *host, const struct 
 {
 	for (unsigned k = request->count; k-- > 0;) { /* former exits first */
 		for (unsigned i = 0; i < host->address_count; i++) {
-			if (address_compare(&host->addresses[i], &request->senders[k].address) == 0)
-				return request->senders[k].is_former ? EXIT_HOST_STALE : EXIT_HOST_RIGHT;
+			if (address_compare(&host->addresses[i], &request->senders[k].address) != 0)
+				continue;
+			if (!request->senders[k].is_former)
+				return EXIT_HOST_RIGHT;
+			return request->senders[k].is_removable ? EXIT_HOST_STALE : EXIT_HOST_CLAIMED;
 		}
 	}
 	return host->address_count > 0 ? EXIT_HOST_TAKEN : EXIT_HOST_FREE;

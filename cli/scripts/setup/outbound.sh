@@ -107,7 +107,7 @@ spf_changes() {
 		change) info "Your SPF record must authorize your exits. Receivers may cache the old one until
 			its TTL expires. In DNS, replace the SPF record (\"v=spf1 ...\") with this one:" ;;
 		esac
-		printf %s "$record" | record_lines '.state != "untested"'
+		printf %s "$record" | record_lines '.state == "missing" or .state == "change"'
 		printf %s "$record" | jq -r '.advice // empty' | fmt -w 78
 		explain "$record" | sed '/^$/d; s/^/  > /'
 	done

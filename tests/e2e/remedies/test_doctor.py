@@ -142,13 +142,10 @@ def test_tinc_connects_to_one_of_two_peers(community, luz, operator):
 
 @pytest.mark.remedy("doctor:spf_mx")
 def test_the_spf_record_relies_on_the_mx(community, operator):
-    def add_mechanism(finding):
-        mechanism = finding.extract(r"(ip4:\S+)")
-        community.set_zone(LUZ, community.zones[LUZ].replace(" -all", f" {mechanism} -all"))
-
     community.add_records(LUZ, '@ TXT "v=spf1 mx -all"')
-    operator.add_manual_step("doctor:spf_mx", add_mechanism)
+    community.check("luz")
     operator.repair("luz")
+    assert f'"v=spf1 ip4:{community["luz"].public} mx -all"' in community.zones[LUZ]
 
 
 @pytest.mark.remedy("doctor:ntp_off")

@@ -7,6 +7,7 @@ import pytest
 
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, add_domain_to_mta, check, nsd_zone
 from tests.e2e.scenario import LUZ, SHOP
+from tests.support import dns_table
 from tests.support.community import SECONDS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
@@ -110,9 +111,9 @@ def serve_copy(community, machine):
 
 
 def delete_mx(community, finding):
-    record = re.search(r"delete this record.*:\n  (.*)", finding["remedy"])[1]
-    assert f"@ {record}.\n" in community.zones[LUZ]
-    community.set_zone(LUZ, community.zones[LUZ].replace(f"@ {record}.\n", ""))
+    assert fix_commands(finding["remedy"]) == ["meshctl dns"]
+    dns_table.follow(community, community["luz"])
+    assert finding["host"] not in community.zones[LUZ]
 
 
 @pytest.mark.remedy("domain_ns_faulty/disagree", "domain_ns_faulty/one_down")
@@ -159,13 +160,12 @@ def test_unverifiable_third_party_mx_hosts(community, zone):
     community.external.sh("postconf -e smtpd_client_restrictions=reject; systemctl restart postfix")
     assert check(community, "luz", WARNING, "mx_host_untested")["reason"].startswith("554 5.7.1")
     community.external.sh("postconf -X smtpd_client_restrictions")
-    community.set_zone(LUZ, f"{zone}@ MX 20 ns.example.\n")
+    community.set_zone(LUZ, f"{zone}@ MX 10 ns.example.\n")
     community.external.sh("postconf -X relay_domains; systemctl restart postfix")
     finding = check(community, "luz", WARNING, "mx_host_untested")
     assert finding["failure"] == "connection-refused" and "public_address" not in finding["remedy"]
 
-    # The router of a home behind NAT looks the same. It matters only if senders don't prefer the relays.
-    community.set_zone(LUZ, f"{zone}@ MX 10 ns.example.\n")
+    # The router of a home behind NAT looks the same.
     address = community["luz"].sh("meshctl config get public_address 2>/dev/null").strip()
     community.configure("luz", "public_address", None)
     wait_until("meshd knows no address", lambda: "public_address" not in community.status("luz"))

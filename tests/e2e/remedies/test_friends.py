@@ -6,6 +6,7 @@ import re
 import pytest
 
 from tests.e2e.scenario import LUZ
+from tests.support import dns_table
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
@@ -93,7 +94,8 @@ def test_the_server_was_stolen(community, operator):
     def wait_for_old_mx_to_expire(finding):
         """Senders keep using the old server's relays until the TTL expires."""
         assert "your old server" in finding.text
-        record = f"10 {community.mx('luz')}."
+        dns_table.follow(community, community["luz"])
+        record = f"5 {community.mx('luz')}."
         wait_until("senders see the new MX", lambda: community.dig(LUZ, "MX") == [record], interval=1)
 
     members = community.members

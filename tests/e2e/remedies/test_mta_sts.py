@@ -12,7 +12,7 @@ import pytest
 from tests.e2e import scenario
 from tests.e2e.operator import doctor_findings
 from tests.e2e.scenario import LUZ
-from tests.support import acme, dnssec
+from tests.support import acme, dns_table, dnssec
 from tests.support.community import Community
 from tests.support.mta_sts import POLICY, enforce_policies_on_sender, policy_in, start_policy_server
 from tests.support.sandbox import wait_until
@@ -224,10 +224,8 @@ def test_blocked_relay_must_be_removed_from_mx(community):
     community["luz"].run("nft", "delete table ip t")
     community.run("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_host_harmful/former_relay")
-    status = community["luz"].sh("meshctl status")
-    record = re.search(rf"zone for {LUZ}, delete this record:\n +(.*)", status)
-    assert f"{LUZ}. {record[1]}." in community.zones[LUZ]
-    community.set_zone(LUZ, community.zones[LUZ].replace(f"{LUZ}. {record[1]}.", ""))
+    dns_table.follow(community, community["luz"])
+    assert "paz-" not in community.zones[LUZ]
     community["luz"].sh("meshctl check")
     community.wait_until_mail_arrives("luz")
     deliver_verified(community, "ana")

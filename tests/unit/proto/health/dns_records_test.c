@@ -18,15 +18,25 @@ static struct {
 	enum exit_host host;
 } vps;
 
+static struct {
+	bool uses_mx, has_exit_term, has_other_address;
+} zone;
+
 static void complete_result(enum node_index node, struct job_result *result)
 {
 	(void)node;
 	result->domain_audit.negative_ttl_s = NEGATIVE_TTL_S;
-	result->domain_audit.is_own_implicit_mx = cluster.world.mx[0].host[0] == '\0';
+	result->domain_audit.has_other_implicit_mx = zone.has_other_address;
+	result->domain_audit.is_own_implicit_mx =
+	        cluster.world.mx[0].host[0] == '\0' && !zone.has_other_address;
 	result->exit_names = vps.names;
 	result->spf = (struct spf_result){
-	        .senders = {{.address = cluster.nodes[EVA].settings.public4, .is_offered = true}},
-	        .count = 1,
+	        .senders = {{.address = cluster.nodes[EVA].settings.public4,
+	                            .is_offered = true,
+	                            .has_term = zone.has_exit_term},
+	                {.address = cluster.nodes[LUZ].settings.public4, .is_offered = true}},
+	        .count = cluster.nodes[LUZ].settings.public4.length > 0 ? 2 : 1,
+	        .uses_mx = zone.uses_mx,
 	        .has_record = result->type == JOB_SPF_LOOKUP,
 	        .unchanged = "v=spf1 -all",
 	        .host = vps.host};
@@ -62,6 +72,7 @@ static int setup(void **state)
 	cluster.world.mx_host =
 	        (struct audited_host){.name = "old.test", .preference = 10, .status = MX_HOST_OURS};
 	cluster.tamper = complete_result;
+	memset(&zone, 0, sizeof zone);
 	memset(&vps, 0, sizeof vps);
 	options = (struct dns_options){.wants_dane = false};
 	own_mx.preference = 5;
@@ -107,22 +118,88 @@ static void hide_home(void)
 	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
 }
 
-static void first_visit_only_adds_unless_the_old_mx_rejects_mail(void **state)
+static void set_old_mx(const char *host, enum mx_host_status status)
+{
+	snprintf(cluster.world.mx[0].host, sizeof cluster.world.mx[0].host, "%s", host);
+	snprintf(cluster.world.mx_host.name, sizeof cluster.world.mx_host.name, "%s", host);
+	cluster.world.mx_host.status = status;
+}
+
+static void another_server_is_joined_only_after_a_move(void **state)
 {
 	(void)state;
-	assert_records("missing A, missing A, missing MX50, keep MX10");
-	hide_home();
-	assert_records("missing A, missing A, missing MX5, keep MX10");
-	cluster.world.mx_host.status = MX_HOST_REFUSES;
-	assert_records("missing A, missing A, missing MX50, remove MX10");
+	for (enum mx_host_status status = MX_HOST_UNREACHABLE; status <= MX_HOST_REFUSES; status++) {
+		cluster.world.mx_host.status = status;
+		options.is_moving = false;
+		assert_records(status == MX_HOST_OURS ? "missing A, missing A, missing MX50, keep MX10"
+		                                      : "later A, later A, later MX50, keep MX10");
+		options.is_moving = true;
+		assert_records(status == MX_HOST_REFUSES ? "missing A, missing A, missing MX5, remove MX10"
+		                                         : "missing A, missing A, missing MX5, keep MX10");
+	}
 	cluster.world.sts = STS_RECORD_PRESENT;
 	assert_records("untested A, untested A, later MX5, keep MX10");
+}
+
+static void implicit_mx_counts_as_another_server_but_null_mx_does_not(void **state)
+{
+	(void)state;
+	set_old_mx(".", MX_HOST_REFUSES);
+	assert_records("missing A, missing A, missing MX50, remove MX10");
+	cluster.world.mx[0] = (struct mx_record){0};
+	zone.has_other_address = true;
+	assert_records("later A, later A, later MX50");
+}
+
+static void move_promotes_a_working_backup_and_keeps_this_server(void **state)
+{
+	(void)state;
+	own_mx.preference = 50;
+	publish(BOTH, 0);
+	assert_records("keep MX10");
+	options.is_moving = true;
+	assert_records("change MX5, keep MX10");
+	publish(1 << PAZ, 0);
+	assert_records("missing A, missing A, remove A, keep MX10");
+}
+
+static void misspelled_name_is_replaced(void **state)
+{
+	const char *key = own_mx.host;
+	char names[4][sizeof own_mx.host];
+
+	(void)state;
+	snprintf(names[0], sizeof *names, "1%.15s.luz.test", key + 1);
+	snprintf(names[1], sizeof *names, "%.15s.luz.test", key);
+	snprintf(names[2], sizeof *names, "%.16sx.luz.test", key);
+	snprintf(names[3], sizeof *names, "%.16s.lzu.test", key);
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+		set_old_mx(names[i], MX_HOST_UNREACHABLE);
+		assert_records("missing A, missing A, missing MX10, remove MX10");
+		assert_code("mx_wrong_name");
+	}
+}
+
+static void server_that_sends_directly_keeps_its_spf_pass(void **state)
+{
+	(void)state;
+	zone.uses_mx = options.is_moving = true;
+	publish(BOTH, 0);
+	assert_records("keep MX10");
+	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	cluster.world.mx_host.addresses[cluster.world.mx_host.address_count++] =
+	        cluster.nodes[PAZ].settings.public4;
+	cluster_wait(2 * NEGATIVE_TTL_S);
+	assert_records("change TXT, remove MX10");
+	hide_home();
+	assert_records("keep MX10");
 }
 
 static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **state)
 {
 	(void)state;
 	hide_home();
+	options.is_moving = true;
 	cluster_wait(NEGATIVE_TTL_S);
 	publish(BOTH, 0);
 	cluster_run(NEGATIVE_TTL_S / 2);
@@ -130,8 +207,9 @@ static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **sta
 	assert_code("ok");
 	cluster_wait(NEGATIVE_TTL_S);
 	assert_records("remove MX10");
-	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	options.is_moving = false;
 	assert_records("keep MX10");
+	options.is_moving = true;
 	cluster.world.mx_host.status = MX_HOST_OURS;
 	assert_records("keep MX10");
 	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
@@ -144,7 +222,9 @@ static void tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail(void **s
 	(void)state;
 	hide_home();
 	own_mx.preference = cluster.world.mx[0].preference = cluster.world.mx_host.preference = 0;
-	assert_records("missing A, missing A, missing MX0, keep MX0");
+	options.is_moving = true;
+	assert_records("missing A, missing A, missing MX0, change MX1");
+	options.is_moving = false;
 	publish(BOTH, 0);
 	assert_records("keep MX0");
 	assert_code("ok");
@@ -250,13 +330,40 @@ static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 	vps.host = EXIT_HOST_FREE;
 	vps.names = (struct exit_names_result){EXIT_NAMES_OK, "mta-sts.luz.test", "mta-sts.luz.test"};
 	assert_records("change TXT, keep MX10");
+	vps.host = EXIT_HOST_STALE;
+	assert_records("change TXT, keep MX10");
 	vps.host = EXIT_HOST_RIGHT;
 	assert_records("missing TXT, change TXT, keep MX10");
 }
 
+static void choose_exit(void)
+{
+	struct settings *settings = &cluster.nodes[LUZ].settings;
+
+	snprintf(settings->exits[settings->exit_count++].text, sizeof settings->exits->text, "eva");
+	offer_exit();
+}
+
+/* Any friend of the exit could use that name, and pass SPF in luz's zone. */
+static void name_of_a_shared_exit_gets_no_spf_record(void **state)
+{
+	(void)state;
+	vps.host = EXIT_HOST_RIGHT;
+	vps.names = (struct exit_names_result){
+	        .names = EXIT_NAMES_OK, .ptr = "vps.luz.test", .helo = "eva.example"};
+	choose_exit();
+	assert_records("change TXT, keep MX10");
+}
+
 #define RECORDS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
-UNIT_MAIN(RECORDS_TEST(first_visit_only_adds_unless_the_old_mx_rejects_mail),
+UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
+        RECORDS_TEST(implicit_mx_counts_as_another_server_but_null_mx_does_not),
+        RECORDS_TEST(move_promotes_a_working_backup_and_keeps_this_server),
+        RECORDS_TEST(misspelled_name_is_replaced),
+        RECORDS_TEST(server_that_sends_directly_keeps_its_spf_pass),
+        RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
+
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
         RECORDS_TEST(tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail),
         RECORDS_TEST(pins_are_required_only_with_dane),

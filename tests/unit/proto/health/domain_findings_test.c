@@ -94,13 +94,15 @@ static void reports_other_mx_that_fails_or_receives_our_mail(void **state)
 	(void)state;
 	host = (struct audited_host){.name = "old.test", .preference = 11, .reason.text = "reply"};
 	audit.host_count = 1;
-	assert_diagnosis("mx_host_untested luz.test old.test 11 reply");
+	assert_diagnosis("ok luz.test");
 	host.status = MX_HOST_REFUSES;
 	assert_diagnosis("mx_host_harmful luz.test old.test 11 reply");
 	host.status = MX_HOST_ACCEPTS;
 	assert_diagnosis("ok luz.test");
 	host.preference = 10;
 	assert_diagnosis("mx_host_untested/other_server luz.test old.test 10 reply");
+	host.status = MX_HOST_UNREACHABLE;
+	assert_diagnosis("mx_host_untested luz.test old.test 10 reply");
 	host.status = MX_HOST_OURS;
 	assert_diagnosis("ok luz.test");
 }
@@ -115,27 +117,24 @@ static void set_mx(const char *name, enum mx_host_status status)
 	audit.host_count = name[0] != '\0';
 }
 
-static void keeps_implicit_mx_only_if_it_is_our_server(void **state)
+static void reports_alias_instead_of_missing_mx(void **state)
 {
 	(void)state;
 	set_mx("", MX_HOST_OURS);
 	assert_diagnosis("mx_absent luz.test");
-	audit.is_own_implicit_mx = true;
-	assert_diagnosis("mx_absent luz.test luz.test 10");
 	servers[0].is_alias = true;
 	assert_diagnosis("mx_absent luz.test alias");
 }
 
-static void keeps_old_mx_unless_it_rejects_domain(void **state)
+static void only_null_mx_proves_that_mail_is_rejected(void **state)
 {
 	(void)state;
 	set_mx("old.test", MX_HOST_UNREACHABLE);
-	audit.is_own_implicit_mx = true;
 	assert_diagnosis("mx_elsewhere luz.test old.test 10");
 	host.status = MX_HOST_REFUSES;
-	assert_diagnosis("mx_elsewhere/refuses luz.test old.test 10 removable reply");
-	host.name[0] = 'x';
 	assert_diagnosis("mx_elsewhere luz.test old.test 10");
+	set_mx(".", MX_HOST_REFUSES);
+	assert_diagnosis("mx_elsewhere/refuses luz.test . 10 removable null-mx");
 }
 
 static void reports_proxied_mx_that_may_be_ours(void **state)
@@ -151,13 +150,12 @@ static void reports_proxied_mx_that_may_be_ours(void **state)
 	host.status = MX_HOST_ACCEPTS;
 	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
 	host.status = MX_HOST_REFUSES;
-	assert_diagnosis("mx_elsewhere/refuses luz.test _dc-mx.1.test 10 removable reply");
+	assert_diagnosis("mx_elsewhere luz.test _dc-mx.1.test 10");
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(blames_disagreement_on_server_without_our_mx),
         CASE(checks_signatures_only_with_ds_and_responding_server),
         CASE(no_response_is_failure_unless_resolver_answers),
-        CASE(reports_other_mx_that_fails_or_receives_our_mail),
-        CASE(keeps_implicit_mx_only_if_it_is_our_server), CASE(keeps_old_mx_unless_it_rejects_domain),
-        CASE(reports_proxied_mx_that_may_be_ours))
+        CASE(reports_other_mx_that_fails_or_receives_our_mail), CASE(reports_alias_instead_of_missing_mx),
+        CASE(only_null_mx_proves_that_mail_is_rejected), CASE(reports_proxied_mx_that_may_be_ours))

@@ -63,7 +63,7 @@ static void a_step_does_not_hide_an_mx_that_rejects_mail(void **state)
 		cluster.nodes[LUZ].friends[i].is_allowed = false;
 	cluster_configure(LUZ);
 	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_RELAY);
-	cluster.world.mx_host = (struct audited_host){.name = "mail.luz.test", .status = MX_HOST_REFUSES};
+	cluster.world.mx[0] = (struct mx_record){0, "."};
 	assert_summary(LUZ, HEALTH_FAILING, SETUP_NONE);
 }
 

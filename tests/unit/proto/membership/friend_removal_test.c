@@ -226,10 +226,9 @@ static void undeliverable_mail_follows_mx_only_on_request(void **state)
 	assert_int_equal(route_at(EVA), ROUTE_DELETED);
 }
 
-static void the_last_address_of_a_static_mx_is_marked(void **state)
+static void knows_which_friends_are_in_a_static_mx(void **state)
 {
 	struct audited_host *host = &cluster.world.static_host;
-	struct static_record_view *records;
 
 	(void)state;
 	snprintf(cluster.world.mx[0].host, sizeof cluster.world.mx[0].host, "%s.luz.test",
@@ -238,10 +237,9 @@ static void the_last_address_of_a_static_mx_is_marked(void **state)
 	host->addresses[1] = cluster.nodes[ANA].settings.public4;
 	for (host->address_count = 1; host->address_count <= 2; host->address_count++) {
 		cluster_run(20);
-		assert_int_equal(core_view_static_records(cluster.nodes[LUZ].core, key_of(EVA), &records), 1);
-		assert_int_equal(address_compare(&records[0].address, &host->addresses[0]), 0);
-		assert_int_equal(records[0].is_needed, host->address_count == 1);
-		free(records);
+		assert_true(core_view_is_in_static_mx(cluster.nodes[LUZ].core, key_of(EVA)));
+		assert_int_equal(core_view_is_in_static_mx(cluster.nodes[LUZ].core, key_of(ANA)),
+		        host->address_count == 2);
 	}
 }
 
@@ -279,7 +277,7 @@ static void detects_lost_path_when_publisher_removes_sole_link(void **state)
 	expect_lost_path(ANA, EVA);
 }
 
-UNIT_MAIN(CLUSTER_TEST(the_last_address_of_a_static_mx_is_marked),
+UNIT_MAIN(CLUSTER_TEST(knows_which_friends_are_in_a_static_mx),
         PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(removal_by_home_only),
         PAIR_TEST(removal_by_relay_only), PAIR_TEST(relay_keeps_link_until_farewell_arrives),
         PAIR_TEST(waits_16_days_for_silent_peer), PAIR_TEST(friend_that_never_relayed_is_removed_immediately),
