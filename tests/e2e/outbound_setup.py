@@ -38,7 +38,6 @@ def set_up(community, name):
     """Runs `meshctl setup outbound` and follows its instructions."""
     output = community[name].sh(SETUP, check=False)
     if "Nothing was changed" in output:
-        community.on_command(name, SETUP, output)
         publish_spf(community, output)
     output = community.run(name, SETUP)
     run_printed_commands(community[name], output)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The story of a small community. demo.py narrates the steps, and test_scenario.py runs them as tests.
+"""The story of a small community. dev/demo narrates the steps, and test_scenario.py runs them as tests.
 
 Each step takes the Community and verifies what its docstring describes. The docstrings double as the demo's
-narration. After the first six steps:
+narration, and Community.show() puts the evidence on its screen. Once everyone has joined:
 
     member  role                                             friends
     ana     relay, publisher                                 rosa, luz
@@ -23,17 +23,21 @@ from tests.support import dnssec, smtp
 from tests.support.community import CONF, RELAY, RELAY_LOG, SECONDS, UNITS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL, RESOLVER
 
 ROSA, LUZ, EVA, SHOP = "rosa.example", "luz.example", "eva.example", "tienda.example"
 RELAYED = f"meshctl trace marta@{ROSA}"
-VERIFIED = "grep -m 1 -o 'Verified TLS connection established to [^ ]*' /var/log/mail.log"
+MAIL_LOG = "/var/log/mail.log"
+VERIFIED = f"grep -m 1 -o 'Verified TLS connection established to [^ ]*' {MAIL_LOG}"
 ALL_DOMAINS = "meshctl domain list --all"
+TRANSPORT = f"postmap -s lmdb:/var/lib/meshd/{NET}/tables/transport"
+ROUTES = f"{TRANSPORT} | grep mesh:"
+TABLE = r"(NAME|RELAY)  .*(\n.+)+"  # in the output of `meshctl members` or `meshctl status`
 RESCUE = "meshctl rescue Maildir"
 BANK, FORGER = "service@bank.example", "203.0.113.66"
 FORGERY = (
-    f"curl -sv --interface {FORGER} smtp://203.0.113.11 --mail-from {BANK} --mail-rcpt marta@{LUZ} "
-    "-T /tmp/forgery 2>&1 | grep -A 3 '^> MAIL'"
+    f"curl -sv --interface {FORGER} smtp://203.0.113.11 --mail-from {BANK} \\\n"
+    f"            --mail-rcpt marta@{LUZ} -T /tmp/forgery 2>&1 | grep -A 3 '^> MAIL'"
 )
 
 
@@ -49,9 +53,28 @@ def wait_until_dequeued(community, *relays):
         wait_until(f"{name} has no mail queued", lambda: EXTERNAL_SENDER not in community.queue(name))
 
 
+def show_key_exchange(community, name, other):
+    for one, friend in ((name, other), (other, name)):
+        community[friend].write(f"/tmp/{one}.key", community.show(one, "meshctl key"))
+        community.show(friend, f"meshctl friend add --allow </tmp/{one}.key", [f"{one} is now your friend"])
+
+
+def show_luz_in_dns(community, *relays):
+    """Waits until ana's name server lists exactly these relays for luz, and shows its answer."""
+    community.wait_for_relays("luz", relays)
+    answer = community.show("external", f"dig +short @ana.{POOL} {community.mx('luz')} | sort")
+    assert set(answer.split()) == {community[relay].public for relay in relays}, answer
+
+
+def show_route(community, domain, home, line=ROUTES):
+    """Waits until rosa's Postfix routes the domain to this member, and shows her routes."""
+    community.wait_for_output("rosa", line, f"{domain} mesh:[{community[home].vpn}]")
+    community.show("rosa", line)
+
+
 def ana_founds_the_community(community):
-    """ana starts the community. She has no mail server and only relays for friends. Her NSD serves the pool,
-    a DNS zone with an MX host name for each member."""
+    """ana sets up the first relay. Her name server, NSD, serves the pool: a DNS zone that meshd generates,
+    with an MX host name for each member."""
     community.add_relay("ana", 11)
     community.setup_publisher("ana", "nsd")
     wait_for_pool(community, "ana")
@@ -59,8 +82,7 @@ def ana_founds_the_community(community):
 
 
 def rosa_relays_in_front_of_her_postfix(community):
-    """rosa exchanges keys with ana. She already runs Postfix on port 25, so setup shows her how to move it
-    behind the relay. Her mail keeps arriving."""
+    """rosa joins, and puts a second relay in front of her existing Postfix. Her own mail keeps arriving."""
     community.join("rosa", 12, "--public-address 203.0.113.12")
     community.host_domains("rosa", ROSA)
     community.befriend("ana", "rosa")
@@ -68,7 +90,6 @@ def rosa_relays_in_front_of_her_postfix(community):
     community.setup_relay("rosa")
     community.mail.deliver(f"marta@{ROSA}")
     community.wait_for_output("rosa", RELAYED, "Delivered")
-    community.run("rosa", RELAYED)
     community.set_mx(ROSA, f"10 {community.mx('rosa')}.")
 
 
@@ -81,12 +102,13 @@ def rosa_publishes_and_paz_joins(community, name_server="knot"):
 
 
 def luz_joins_with_her_domain(community):
-    """luz runs a mail server at home. Relays carry mail only for their friends, so she exchanges keys with
-    all three. She has not touched her MX record yet."""
+    """Relays carry mail only for friends. To become friends, luz and ana send each other their public keys.
+    luz does the same with rosa and paz, and adds her domain."""
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ, system_users=True)
-    community.befriend("luz", "ana", "rosa", "paz")
-    community.run("luz", f"meshctl domain add {LUZ}")
+    show_key_exchange(community, "luz", "ana")
+    community.befriend("luz", "rosa", "paz")
+    community.show("luz", f"meshctl domain add {LUZ}", excerpts=())
     community.run("luz", "meshctl setup home --yes")
     community.mail.deliver(f"marta@{LUZ}")
     community.wait_for_status("luz", "meshctl dns")
@@ -94,8 +116,8 @@ def luz_joins_with_her_domain(community):
 
 
 def luz_changes_her_mx(community):
-    """luz adds her pool host name as a backup MX. Once meshd confirms that the relays work, she makes it her
-    only MX."""
+    """luz adds her host name in the pool, which is derived from her key, as a backup MX. Once meshd confirms
+    that the relays work, she makes it her only MX."""
     community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}.")
     community.run("luz", "meshctl check")
     community.wait_for_status("luz", "mail is arriving")
@@ -103,34 +125,64 @@ def luz_changes_her_mx(community):
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
     wait_until("meshd sees the change", lambda: "backup MX" not in community["luz"].sh("meshctl check"))
     community.mail.deliver(*[f"marta@{LUZ}", f"pepe@{LUZ}"] * 4)
-    community.run("luz", "meshctl status")
+
+
+def mail_spreads_over_the_relays(community):
+    """That host name has the addresses of all three relays. They have equal priority, so senders pick one at
+    random, and each relay carries part of luz's mail."""
+    relays = ["ana", "paz", "rosa"]
+    wait_until("the old MX expires", lambda: community.dig(LUZ, "MX") == [f"10 {community.mx('luz')}."])
+    community.show("external", f"dig +short MX {LUZ}")
+    show_luz_in_dns(community, *relays)
+    wait_until("the resolver has all relays", lambda: community.published_relays("luz", RESOLVER) == relays)
+
+    def each_relay_was_used():
+        community.mail.deliver(*[f"marta@{LUZ}"] * 12)
+        used = re.findall(rf"@{LUZ}>, relay=\S+\[(.+?)\].* status=sent", community.external.read(MAIL_LOG))
+        return {community[relay].public for relay in relays} <= set(used)
+
+    wait_until("the sender has used each relay", each_relay_was_used)
+    community.check("luz")
+    wait_until("luz has counted the mail", lambda: community.delivering_relays("luz") == relays, SECONDS)
+    community.show("luz", "meshctl status", ["mail is arriving", TABLE])
 
 
 def eva_joins_without_a_public_address(community):
-    """eva's ISP blocks all inbound connections. She receives her mail through rosa and paz."""
+    """eva, whose ISP blocks all inbound connections, becomes friends with rosa and paz. She is a stranger to
+    luz, who learns of her only through gossip. rosa's Postfix has no route to eva yet."""
     eva = community.join("eva", 22, "--relay no --publish no")
     community.host_domains("eva", EVA, SHOP)
     eva.sh("postconf -e inet_interfaces=loopback-only; systemctl restart postfix")
     community.befriend("eva", "rosa", "paz")
-    community.run("eva", f"meshctl domain add {EVA}")
+    community.wait_for_output("luz", "meshctl members", "eva (via ")
+    assert EVA not in community.show("luz", "meshctl members", [TABLE])
+    assert EVA not in community.show("rosa", ROUTES)
+
+
+def a_claim_spreads_beyond_friends(community):
+    """eva signs a claim to her domain. Her friends pass it on, and it appears in luz's table."""
+    community.show("eva", f"meshctl domain add {EVA}", excerpts=())
+    community.wait_for_output("luz", "meshctl members", EVA)
+    assert f"{EVA}\n" in community.show("luz", "meshctl members", [TABLE])
+
+
+def the_claim_becomes_a_route(community):
+    """eva points her MX record to her host name in the pool, which proves the claim. rosa's meshd
+    automatically adds a route to Postfix's transport table, and eva's mail starts to arrive."""
     community.run("eva", "meshctl setup home --yes")
     community.set_mx(EVA, f"10 {community.mx('eva')}.")
     community.run("eva", "meshctl check")
     community.wait_for_status("eva", "mail is arriving")
     community.mail.deliver(*[f"marta@{EVA}"] * 4)
-    community.run("eva", "meshctl status")
+    show_route(community, EVA, "eva")
     wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
 
 
-def news_spreads_beyond_friends(community):
-    """eva adds a domain for her shop. luz is not her friend, but their mutual friends pass the news on, and
-    luz sees the domain a moment later."""
-    community.wait_for_output("luz", "meshctl members", EVA)
-    assert f"{EVA}\n" in community.run("luz", "meshctl members")
+def eva_adds_a_second_domain(community):
+    """eva adds her shop's domain, tienda.example, in the same way."""
     community.run("eva", f"meshctl domain add {SHOP}")
     community.wait_for_output("luz", ALL_DOMAINS, f"{SHOP} eva (via ")
-    community.run("luz", ALL_DOMAINS)
     community.set_mx(SHOP, f"10 {community.mx('eva')}.")
     community.check("eva")
     community.wait_until_mail_arrives("eva")
@@ -149,24 +201,22 @@ def a_forger_is_refused(community):
 
     smtp.send(f"marta@{LUZ}", "Your statement is ready.", BANK, to=community["ana"].public, machine=external)
     wait_until("the bank's message arrives", lambda: luz.sh("grep -rl statement /var/home/marta"), SECONDS)
-    assert re.search(r"^< 550 .*SPF", community.run("external", FORGERY), re.M)
+    assert re.search(r"^< 550 .*SPF", community.show("external", FORGERY), re.M)
     assert BANK not in community.queue("ana") and not community.quarantine("luz")
 
 
 def the_community_turns_dane_on(community):
-    """ana and rosa already sign the pool, each with her own key. Once their DS records are in the signed
-    parent zone, senders can authenticate the relays with DANE."""
+    """ana and rosa enable DNSSEC for the pool, so that senders can authenticate the relays with DANE."""
     dnssec.sign_world(community)
     dnssec.turn_on(community, "ana", "rosa")
     dnssec.make_postfix_check_dane(community.external)
     community.mail.deliver(f"marta@{LUZ}")
     wait_until("the sender logs a verified connection", lambda: community.run("external", VERIFIED))
+    community.show("external", VERIFIED)
 
 
 def eva_sends_through_rosa(community):
-    """Many servers reject mail from residential addresses, so rosa becomes an exit: a smarthost for her
-    friends. eva applies the SPF records and Postfix settings that setup prints. Her next message goes out
-    from rosa's IP address without revealing her own."""
+    """Many servers reject mail from residential addresses, so eva sends hers through rosa's relay."""
     community.run("rosa", "meshctl setup exit")
     outbound_setup.set_up(community, "eva")
     community.run("eva", f"echo 'Subject: from eva' | sendmail -f marta@{EVA} {EXTERNAL_SENDER}")
@@ -179,17 +229,27 @@ def eva_sends_through_rosa(community):
     wait_until(
         "it is verified", lambda: community.check("eva")["outbound"]["state"] == "verified", SECONDS, 2
     )
-    community.run("eva", "meshctl status")
+    community.show("eva", "meshctl status", ["Outbound: .* via rosa"])
 
 
 def paz_relay_crashes(community):
-    """paz's relay crashes while she sleeps. Senders fall back to the other relays."""
-    community["paz"].sh(f"systemctl stop {RELAY}")
+    """paz's relay is in DNS when it goes down. Senders that try it fall back to the other two."""
+    show_luz_in_dns(community, "ana", "paz", "rosa")
+    community.show("paz", f"systemctl stop {RELAY}", excerpts=())
     community.mail.deliver(*[f"marta@{EVA}", f"marta@{LUZ}"] * 4)
 
 
+def paz_leaves_dns(community):
+    """paz's meshd reports the failure by gossip. luz's meshd responds with a new list of her working relays,
+    and the name servers withdraw paz's address. Nobody has to edit a zone."""
+    show_luz_in_dns(community, "ana", "rosa")
+    community.wait_for_status("luz", "Withdrawn from DNS: it reports")
+    community.show("luz", "meshctl status", [TABLE])
+
+
 def luz_has_a_power_cut(community):
-    """The power goes out at luz's house, and her friends queue her mail. The forger tries again."""
+    """The power goes out at luz's house, and the relays queue eight messages for her. The forger tries again,
+    which makes nine."""
     wait_until_dequeued(community, "ana", "rosa")
     wait_until("luz has no mail queued", lambda: EXTERNAL_SENDER not in community["luz"].sh("postqueue -j"))
     community["luz"].sh(f"systemctl stop postfix {UNITS}")
@@ -199,7 +259,6 @@ def luz_has_a_power_cut(community):
     for relay in ("ana", "rosa"):
         community[relay].sh("meshctl check", check=False)
     wait_until("ana counts the queue", lambda: community.status("ana")["queued_messages"], SECONDS)
-    community.run("ana", "meshctl status")
 
 
 def messages_of_the_outage(community):
@@ -227,23 +286,23 @@ def wait_until_luz_reads(community, field, alert, sentence):
 
 
 def luz_sees_where_her_mail_waits(community):
-    """The power comes back, but luz's Postfix fails to start. She checks where her mail is."""
+    """The power comes back, but luz's Postfix fails to start. The relays report their queues to her meshd, so
+    she can see where her mail is."""
     luz = community["luz"]
     luz.sh(f"systemctl start meshd@{NET}; systemctl start meshd-web@{NET}")
     wait_until_luz_reads(community, "waiting", "firing", "{0} messages are waiting at {1}.")
     wait_until("/health says that mail is down", lambda: page(luz, "health") == "critical\n503", SECONDS)
     wait_until("luz knows why", lambda: "mta_down" in str(community.status("luz")["domains"]), SECONDS)
-    community.run("luz", "meshctl status")
+    community.show("luz", "meshctl status", ["CRITICAL", "are waiting"])
 
 
 def luz_reads_her_mail_meanwhile(community):
-    """luz needs one of those messages right away, so she fetches copies and presses Ctrl-C when done. The
-    copies are unfiltered and include the forgery. With a backup, she could do this from a laptop."""
+    """luz needs one of those messages right away, so she fetches copies with `meshctl rescue`."""
     numbers = messages_of_the_outage(community)
     rescue = Rescue(community["luz"], RESCUE)
     rescue.wait_for_copies(numbers)
     rescue.wait_for(BANK)
-    community.on_command("luz", RESCUE, rescue.end(signal.SIGINT))
+    rescue.end(signal.SIGINT)
     assert not set(numbers) & set(community.mail.delivered()), "mail arrived while the home was down"
 
 
@@ -253,15 +312,15 @@ def holders(community):
 
 
 def luz_is_back(community):
-    """luz starts Postfix, and her friends immediately deliver the originals."""
+    """luz starts Postfix. The relays learn that she is back and flush their queues at once."""
     luz = community["luz"]
-    community.run("luz", "systemctl start postfix")
+    community.show("luz", "systemctl start postfix", excerpts=())
     luz.sh("meshctl check", check=False)
     community.mail.wait(messages_of_the_outage(community))  # Postfix itself would retry after five minutes
     wait_until_luz_reads(community, "kept", "resolved", "{1} delivered {0} queued messages,")
     assert "stopped" in luz.sh("meshctl log"), "the log lost its entries from before the outage"
     wait_until("ana and rosa report empty queues", lambda: holders(community) <= {"paz"}, SECONDS)
-    community.run("luz", "meshctl status")
+    community.show("luz", "meshctl status", ["queued messages"])
 
 
 def a_forgery_ends_in_quarantine(community):
@@ -269,7 +328,8 @@ def a_forgery_ends_in_quarantine(community):
     bank, so the message is quarantined instead."""
     luz = community["luz"]
     (envelope,) = wait_until("the forgery is in quarantine", lambda: community.quarantine("luz"), SECONDS)
-    assert envelope["client"] == FORGER and "SPF" in community.run("luz", "meshctl quarantine list")
+    assert envelope["client"] == FORGER
+    community.show("luz", "meshctl quarantine list", [f"from {FORGER}", f"<{BANK}>", "SPF"])
     assert "your password" in luz.sh(f"meshctl quarantine show {envelope['id']}")
     # With -s, since the quarantine notice may be moving within the Maildir.
     assert not luz.sh("grep -srl password /var/home/marta", check=False), "the forgery was delivered"
@@ -279,13 +339,15 @@ def a_forgery_ends_in_quarantine(community):
 
 
 def a_domain_moves(community):
-    """eva transfers her shop's domain to luz without losing a message."""
+    """eva hands her shop's domain over to luz and changes its MX record. The Postfix route follows."""
+    route = f"{TRANSPORT} | grep {SHOP}"
+    show_route(community, SHOP, "eva", route)
     numbers = community.mail.send(f"pepe@{SHOP}")
     domains = f"$myhostname, localhost, {LUZ}, {SHOP}"
     community["luz"].sh(f"postconf -e 'mydestination = {domains}'; systemctl reload postfix")
-    community.run("luz", f"meshctl domain add {SHOP}")
+    community.show("luz", f"meshctl domain add {SHOP}", excerpts=())
     community.set_mx(SHOP, f"10 {community.mx('luz')}.")
-    community.run("eva", f"meshctl domain remove {SHOP}")
+    community.show("eva", f"meshctl domain remove {SHOP}", excerpts=())
     community.run("luz", "meshctl check")
     numbers += community.mail.send(*[f"marta@{SHOP}"] * 4)
     community.mail.wait(numbers)
@@ -296,6 +358,7 @@ def a_domain_moves(community):
         return community.mail.delivered()[number] == ["luz/marta"]
 
     wait_until("the shop's mail goes to luz", goes_to_luz)
+    show_route(community, SHOP, "luz", route)
 
 
 def ana_meshd_is_killed(community):
@@ -326,17 +389,17 @@ def rosa_blocks_eva(community):
         community.mail.wait(numbers)
 
 
-def paz_leaves_dns_and_returns(community):
-    """By now, paz's crashed relay has been withdrawn from DNS. She restarts it, and it is listed again."""
+def paz_returns_to_dns(community):
+    """paz finally restarts her relay. The news spreads, and the name servers list it for luz again."""
     community.wait_for_relays("luz", ["ana", "rosa"])
-    community.run("paz", "meshctl status")
-    community["paz"].sh(f"systemctl start {RELAY}")
-    community.wait_for_relays("luz", ["ana", "paz", "rosa"])
+    community.show("paz", f"systemctl start {RELAY}", excerpts=())
+    show_luz_in_dns(community, "ana", "paz", "rosa")
     community.wait_for_relays("eva", ["ana", "paz"])
 
 
 def nothing_was_lost(community):
-    """Every message was delivered exactly once, and none bounced."""
+    """The external server has been sending mail throughout. Every message was delivered exactly once, and
+    none bounced."""
     delivered = community.mail.delivered()
     wrong = {n: delivered.get(n) for n in community.mail.sent if len(delivered.get(n, ())) != 1}
     assert not wrong, f"lost or duplicated: {wrong}"
@@ -379,29 +442,32 @@ def rosa_leaves_dns(community):
     nothing_was_lost(community)
 
 
-FOUNDING_STEPS = (
-    ana_founds_the_community,
-    rosa_relays_in_front_of_her_postfix,
-    rosa_publishes_and_paz_joins,
-    luz_joins_with_her_domain,
-    luz_changes_her_mx,
-    eva_joins_without_a_public_address,
-)
-DEMO_STEPS = FOUNDING_STEPS + (
-    news_spreads_beyond_friends,
-    a_forger_is_refused,
-    the_community_turns_dane_on,
-    eva_sends_through_rosa,
-    paz_relay_crashes,
-    luz_has_a_power_cut,
-    luz_sees_where_her_mail_waits,
-    luz_reads_her_mail_meanwhile,
-    luz_is_back,
-    a_forgery_ends_in_quarantine,
-    a_domain_moves,
-    ana_meshd_is_killed,
-    rosa_blocks_eva,
-    paz_leaves_dns_and_returns,
-    nothing_was_lost,
-)
+DEMO_CHAPTERS = {
+    "Friends exchange keys": (
+        ana_founds_the_community,
+        rosa_relays_in_front_of_her_postfix,
+        rosa_publishes_and_paz_joins,
+        luz_joins_with_her_domain,
+    ),
+    "Three relays share the mail": (luz_changes_her_mx, mail_spreads_over_the_relays),
+    "Gossip updates Postfix": (
+        eva_joins_without_a_public_address,
+        a_claim_spreads_beyond_friends,
+        the_claim_becomes_a_route,
+        eva_adds_a_second_domain,
+    ),
+    "SPF, DANE and outbound mail": (a_forger_is_refused, the_community_turns_dane_on, eva_sends_through_rosa),
+    "Gossip removes a failed relay from DNS": (paz_relay_crashes, paz_leaves_dns),
+    "Friends queue mail during an outage": (
+        luz_has_a_power_cut,
+        luz_sees_where_her_mail_waits,
+        luz_reads_her_mail_meanwhile,
+        luz_is_back,
+        a_forgery_ends_in_quarantine,
+    ),
+    "The community changes": (a_domain_moves, ana_meshd_is_killed, rosa_blocks_eva),
+    "The failed relay returns to DNS": (paz_returns_to_dns,),
+    "No mail was lost": (nothing_was_lost,),
+}
+DEMO_STEPS = tuple(step for steps in DEMO_CHAPTERS.values() for step in steps)
 ALL_STEPS = DEMO_STEPS + (rosa_fails_for_good, paz_restores_her_backup, rosa_leaves_dns)

@@ -53,11 +53,12 @@ def _findings_in(status):
 
 
 class Community(World):
-    """For `vpn`, see World.add_machine(). `on_command` is called with the arguments and result of run()."""
+    """For `vpn`, see World.add_machine()."""
 
-    def __init__(self, build, vpn="tinc", on_command=lambda name, line, output: None):
+    def __init__(self, build, vpn="tinc"):
         super().__init__()
-        self.build, self._vpn, self.on_command = build, vpn, on_command
+        self.build, self._vpn = build, vpn
+        self.on_show = lambda name, line, output: None  # see show()
         self.on_findings = lambda findings: None  # called with the findings that a test has read
         sandbox.on_failure(self.diagnostics)
 
@@ -68,9 +69,19 @@ class Community(World):
     # --- operator actions ---
 
     def run(self, name, line):
-        """Runs a command line as a member's operator; the demo shows it. Returns the output."""
-        output = self[name].sh(with_yes_flag(line))
-        self.on_command(name, line, output)
+        """Runs a command line as a member's operator. Returns the output."""
+        return self[name].sh(with_yes_flag(line))
+
+    def show(self, name, line, excerpts=(".",)):
+        """Like run(), but the demo displays the command and the lines that match each regular expression.
+
+        Fails if one of them matches nothing.
+        """
+        output, shown = self.run(name, line), []
+        for excerpt in excerpts:
+            assert re.search(excerpt, output), f"`{line}` at {name} did not print {excerpt!r}:\n{output}"
+            shown += (match[0] for match in re.finditer(rf"(?m)^.*(?:{excerpt}).*", output))
+        self.on_show(name, line, "\n".join(shown))
         return output
 
     def join(self, name, number, *options):
@@ -110,7 +121,6 @@ class Community(World):
         if not self.query(name, "domain list") and Path(machine.path(_MAIN_CF)).exists():
             machine.sh("postconf -e inet_interfaces=loopback-only; systemctl try-restart postfix")
         output = machine.sh("meshctl setup relay --yes", check=False)
-        self.on_command(name, "meshctl setup relay", output)
         if "To continue setup" in output:
             for line in re.findall(r"^  (.*)$", output.partition("To continue setup")[0], re.M):
                 self.run(name, line)
