@@ -111,6 +111,15 @@ def test_audit_validates_chain_from_ds_to_mx(net, audit):
     assert audit()["security"] == "unsigned"
 
 
+def test_signature_may_span_the_2038_rollover(net, audit):
+    key = Key()
+    host(net, {ONE: f"@ MX 10 {MEMBER_NAME}."}, parent=f"luz DS {key.ds(DOMAIN)}", key=key)
+    zone = net.zones[ONE][0]
+    inception, expiration = zone.validity
+    zone.validity = min(inception, 2**31 - 1), max(expiration, 2**31)
+    assert audit()["servers"][0]["signature"] == "valid"
+
+
 def test_static_mx_is_resolved_authoritatively_and_not_probed(net, job):
     def hosts():
         found = job("domain-audit", zone=DOMAIN, own_label=label)["hosts"]

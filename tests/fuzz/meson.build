@@ -14,7 +14,7 @@ simulated_network = [
   'SSL_connect',
   'SSL_read_ex',
   'SSL_write_ex',
-  'ldns_verify_rrsig_time',
+  'ldns_verify_rrsig_keylist_notime',
   'ldns_zone_new_frm_fp',
   'local_source_address',
   'sockaddr_is_local',

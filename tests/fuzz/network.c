@@ -284,16 +284,18 @@ ldns_status __wrap_ldns_zone_new_frm_fp(
 
 /* --- DNSSEC --- */
 
-__typeof__(ldns_verify_rrsig_time) __wrap_ldns_verify_rrsig_time, __real_ldns_verify_rrsig_time;
+__typeof__(ldns_verify_rrsig_keylist_notime) __wrap_ldns_verify_rrsig_keylist_notime,
+        __real_ldns_verify_rrsig_keylist_notime;
 
 /* Accepts signatures starting with "v". The rest go to ldns, to check that our records cannot crash it. */
-ldns_status __wrap_ldns_verify_rrsig_time(ldns_rr_list *rrset, ldns_rr *rrsig, ldns_rr *key, time_t when)
+ldns_status __wrap_ldns_verify_rrsig_keylist_notime(
+        const ldns_rr_list *rrset, const ldns_rr *rrsig, const ldns_rr_list *keys, ldns_rr_list *good_keys)
 {
 	const ldns_rdf *signature = ldns_rr_rrsig_sig(rrsig);
 
 	if (ldns_rdf_size(signature) > 0 && ldns_rdf_data(signature)[0] == 'v')
 		return LDNS_STATUS_OK;
-	return __real_ldns_verify_rrsig_time(rrset, rrsig, key, when);
+	return __real_ldns_verify_rrsig_keylist_notime(rrset, rrsig, keys, good_keys);
 }
 
 void dns_validator_init(struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached)

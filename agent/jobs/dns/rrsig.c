@@ -45,10 +45,13 @@ static struct rrsig_check check_signature(ldns_rr_list *rrset, ldns_rr *rrsig, l
 {
 	int64_t now_s = time(NULL);
 	struct rrsig_check check = {SIGNATURE_VALID, key, time_of(ldns_rr_rrsig_expiration(rrsig), now_s)};
-	/* Verify as of the expiry time, so that only the cryptography can fail here. Dates are checked
-	 * below. */
-	ldns_status status = ldns_verify_rrsig_time(rrset, rrsig, key, (time_t)check.expires_s);
+	ldns_rr_list *keys = ldns_rr_list_new();
+	ldns_status status;
 
+	MEMORY(keys != NULL && ldns_rr_list_push_rr(keys, key));
+	/* We check the dates ourselves, because ldns rejects a validity period that includes 2038-01-19. */
+	status = ldns_verify_rrsig_keylist_notime(rrset, rrsig, keys, NULL);
+	ldns_rr_list_free(keys);
 	if (status != LDNS_STATUS_OK)
 		return (struct rrsig_check){.status = SIGNATURE_INVALID};
 	if (check.expires_s < now_s)
