@@ -113,7 +113,8 @@ class TestOutboundRelay:
     def test_never_connects_to_private_address(self, relay, meshd, session, verdict):
         """SPEC 8.15"""
         private = FRIEND, "0.0.0.0", "127.0.1.1", "192.168.1.1", "172.17.0.2", "100.64.0.1", "169.254.25.25"
-        records = [(A, address) for address in (*private, PUBLIC_FRIEND)]
+        reserved = "192.0.0.2", "192.88.99.1", "224.0.0.1", "240.0.0.1", "255.255.255.254"
+        records = [(A, address) for address in (*private, *reserved, PUBLIC_FRIEND)]
         records += [(MX, host) for host in ("evil0.test", FRIEND, "10.66.0.0xc", "0x0a42000c")]
         for number, (kind, value) in enumerate(records):
             servers.RECORDS[f"evil{number}.test", kind] = value
@@ -128,7 +129,8 @@ class TestOutboundRelay:
     def test_never_sends_bounces_to_private_ipv6_address(self, relay, session):
         """Friends' mail never uses IPv6, but bounces can. Yggdrasil VPNs use 200::/7."""
         private = "::1", "::", f"::ffff:{FRIEND}", "fd00::1", "fe80::1", "64:ff9b::a42:c", "200::1"
-        addresses = *private, "2001:db8:dead::1"
+        reserved = "2001::1", "2001:2::1", "2001:1ff::1", "2002:a42:c::1"
+        addresses = *private, *reserved, "2001:db8:dead::1"
         for number, address in enumerate(addresses):
             servers.RECORDS[f"six{number}.test", AAAA] = address
             session.sendmail(f"x@six{number}.test", "x@nowhere.test", "\r\n")
