@@ -132,16 +132,6 @@ static bool continues_key(unsigned position, struct bytes seen, const char *toke
 }
 
 /*
- * Returns true if a line break before `rest`, the remaining text, may have split field `position`. A last
- * word after a complete pool name is more likely a greeting than the end of that name.
- */
-static bool may_be_split(unsigned position, struct bytes seen, const char *rest)
-{
-	return position != AT_POOL || strpbrk(rest, " \n.") != NULL ||
-	       domain_check((const char *)seen.data, seen.length) != RESULT_OK;
-}
-
-/*
  * Undoes line wrapping and ">" quoting, and leaves single spaces between fields. Drops what does not fit.
  * `splits` has a bit for each line break outside a key, lowest first: 1 if the break is inside a field.
  */
@@ -161,7 +151,7 @@ static void unwrap(const char *text, unsigned splits, char out[KEYLINE_BYTES_MAX
 
 		if (used + length + sizeof " " > KEYLINE_BYTES_MAX)
 			break;
-		if (!is_joined && follows_break && may_be_split(position, seen, text)) {
+		if (!is_joined && follows_break) {
 			is_joined = splits & 1;
 			splits >>= 1;
 		}

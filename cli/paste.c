@@ -84,14 +84,64 @@ static void copy_plain(const char *at, char out[PASTE_SIZE])
 	out[used] = '\0';
 }
 
-/* Strips trailing whitespace and sentence punctuation from `text`, then parses it. */
-static struct keyline_error parse_trimmed(char *text, struct keyline *out)
+/* Parses `text` without its trailing whitespace and sentence punctuation. */
+static struct keyline_error parse_trimmed(const char *text, struct keyline *out)
 {
+	char trimmed[PASTE_SIZE];
 	size_t length = strlen(text);
 
 	while (length > 0 && strchr(" \t\r\n.,!", text[length - 1]) != NULL)
-		text[--length] = '\0';
-	return keyline_parse(text, out);
+		length--;
+	memcpy(trimmed, text, length);
+	trimmed[length] = '\0';
+	return keyline_parse(trimmed, out);
+}
+
+/* Returns true if the last line is as long as the first, or would be if a space had not been stripped. */
+static bool may_end_at_margin(const char *text)
+{
+	const char *last_break = strrchr(text, '\n');
+
+	return last_break == NULL || strlen(last_break + 1) + 1 >= strcspn(text, "\n");
+}
+
+/* Returns true if the line `next` must be the rest of `pool`. No top-level domain has only one letter. */
+static bool must_continue(const char *pool, const char *next)
+{
+	const char *dot = strrchr(pool, '.');
+
+	return next[0] == '.' || (dot != NULL && strlen(dot + 1) == 1);
+}
+
+/*
+ * A line break may be inside a wrapped key line or after it, so this drops trailing lines from `text` until
+ * the rest parses. Without the managed VPN, the pool is the last field, and may be valid both with and
+ * without the next line. If the layout doesn't settle that, the text is rejected.
+ */
+static struct keyline_error parse_leading_lines(char *text, struct keyline *out)
+{
+	struct keyline_error error = parse_trimmed(text, out);
+	struct keyline shorter;
+	bool is_ambiguous = false;
+
+	for (char *end = strrchr(text, '\n'); end != NULL; end = strrchr(text, '\n')) {
+		if (error.what == NULL && out->vpn_key.length > 0)
+			break;
+		*end = '\0';
+		if (parse_trimmed(text, &shorter).what != NULL)
+			continue;
+		if (error.what != NULL || !may_end_at_margin(text)) {
+			*out = shorter;
+			error = (struct keyline_error){NULL, NULL};
+			is_ambiguous = false;
+		} else if (strcmp(shorter.pool.text, out->pool.text) != 0) {
+			is_ambiguous |= !must_continue(shorter.pool.text, end + 1);
+		}
+	}
+	if (is_ambiguous)
+		return (struct keyline_error){
+		        "POOL", _("it may continue on the next line. Paste only the key line, as one line")};
+	return error;
 }
 
 struct keyline_error paste_parse_key_line(const char *text, struct keyline *out)
@@ -106,17 +156,5 @@ struct keyline_error paste_parse_key_line(const char *text, struct keyline *out)
 		return (struct keyline_error){_("key line"), _("found more than one. Paste one at a time")};
 	copy_plain(start, plain);
 	plain[0] = FIRST_WORD[0]; /* phones capitalize the first word of a message */
-	struct keyline_error error = parse_trimmed(plain, out);
-
-	/*
-	 * A line break may be inside a wrapped key line or after it, so drop trailing lines until the rest
-	 * parses.
-	 */
-	for (char *end = strrchr(plain, '\n'); error.what != NULL && end != NULL;
-	        end = strrchr(plain, '\n')) {
-		*end = '\0';
-		if (parse_trimmed(plain, out).what == NULL)
-			error = (struct keyline_error){NULL, NULL};
-	}
-	return error;
+	return parse_leading_lines(plain, out);
 }

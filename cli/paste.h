@@ -14,6 +14,6 @@ bool paste_has_key_line(const char *text);
 /*
  * Like keyline_parse(), but ignores text before the key line, quotation marks around it, and the lines after
  * it. Normalizes the special spaces, dashes and invisible characters that chat and mail programs insert.
- * Fails if `text` contains more than one key line.
+ * Fails if `text` contains more than one key line, or if it is unclear where the key line ends.
  */
 struct keyline_error paste_parse_key_line(const char *text, struct keyline *out);

@@ -78,12 +78,26 @@ def test_key_line_may_be_wrapped_and_quoted(server, key_line_of):
     assert server.read("friends") == friends_entry(line)
 
 
-@pytest.mark.parametrize("width", [14, 40, 72, 74, 75, 80, 84, 88, 93, 96])
+@pytest.mark.parametrize("width", [19, 40, 72, 74, 75, 80, 84, 88, 93, 96, 100])
 def test_key_line_may_be_wrapped_inside_any_field(blank, key_line_of, width):
     line = key_line_of("ana")[:-1] + "mx.libre.example"
     blank.init("\r\n".join(line[at : at + width].strip() for at in range(0, len(line), width)) + "\nthanks")
     assert blank.read("friends") == friends_entry(line)
     assert blank.ok("config", "get", "pool") == "mx.libre.example\n"
+
+
+@pytest.mark.parametrize(
+    "template", ["{}{}\n\nana.example", "{}\n{}\nana.example", "> {}\n> {}\n> thanks\n> ana.example"]
+)
+def test_signature_is_not_appended_to_the_pool(blank, key_line_of, template):
+    line = key_line_of("ana")[:-1] + "mx.libre.example"
+    blank.init(template.format(line[:72], line[72:]))
+    assert blank.ok("config", "get", "pool") == "mx.libre.example\n"
+
+
+@pytest.mark.parametrize("end", ["mx.libre.example\nana.example", "mx.lib\nre.example", "mx.libre.exa\nmple"])
+def test_never_guesses_where_the_pool_ends(server, key_line_of, end):
+    assert "as one line" in server.refuses("friend", "add", stdin=key_line_of("ana")[:-1] + end)
 
 
 def test_waits_for_enter_after_a_wrapped_paste(server, key_line_of):
