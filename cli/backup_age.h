@@ -18,7 +18,7 @@ bool backup_age_record(const struct paths *paths);
 /* Returns true if a backup has been recorded. */
 bool backup_age_is_known(const struct paths *paths);
 
-/* Removes the record, for when the first backup fails. */
+/* Removes the record. */
 void backup_age_forget(const struct paths *paths);
 
 /* Prints the date of the backup that is unpacked at `paths`. */

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -79,8 +80,8 @@ static void print_instructions(const char *archive, bool has_vpn)
 	        archive);
 }
 
-/* Waits until the pipe's reader, which may be prompting for a passphrase, drains the pipe or exits. */
-static void wait_for_reader(void)
+/* Waits for the pipe's reader, which may ask for a passphrase. Returns false if it leaves data unread. */
+static bool wait_for_reader(void)
 {
 	enum { INTERVAL_MS = 100 };
 	struct pollfd output = {.fd = STDOUT_FILENO};
@@ -88,11 +89,13 @@ static void wait_for_reader(void)
 	int unread;
 
 	if (fstat(STDOUT_FILENO, &status) != 0 || !S_ISFIFO(status.st_mode))
-		return;
+		return true;
 	while (ioctl(STDOUT_FILENO, FIONREAD, &unread) == 0 && unread > 0) {
-		if (poll(&output, 1, INTERVAL_MS) != 0)
-			return;
+		if (output.revents != 0)
+			return false;
+		poll(&output, 1, INTERVAL_MS);
 	}
+	return true;
 }
 
 static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
@@ -102,10 +105,15 @@ static enum exit_status write_to_pipe(struct bytes archive, bool has_vpn)
 		        ERROR_USAGE, "", "%s", _("cannot write the backup to standard output with --json"));
 	if (isatty(STDOUT_FILENO))
 		return fail_as(ERROR_USAGE, "", "%s", _("\"-\" requires a pipe, not a terminal"));
-	if (!file_write_all(STDOUT_FILENO, archive))
+	signal(SIGPIPE, SIG_IGN);
+	bool is_written = file_write_all(STDOUT_FILENO, archive);
+
+	if (!is_written && errno != EPIPE)
 		return fail("", "%s: %s", _("the output"), strerror(errno));
-	if (isatty(STDERR_FILENO))
-		wait_for_reader();
+	if (!is_written || !wait_for_reader())
+		return fail(_("Check that it is installed, and delete any empty file that it left."),
+		        _("no backup was written: %s"),
+		        _("the next program in the pipeline did not read it"));
 	print_warning(stderr, has_vpn);
 	return EXIT_OK;
 }
@@ -184,6 +192,8 @@ enum exit_status command_backup(struct cli *cli)
 	bool is_packed = pack(&cli->paths, &tar, &has_vpn);
 	struct bytes archive = bytes_of(tar.output, tar.output_length);
 
+	if (is_first)
+		backup_age_forget(&cli->paths); /* until it is written, since we may be interrupted */
 	if (!is_packed)
 		status = fail(_("Check that the file is readable and is not a broken symbolic link."),
 		        _("no backup was written: %s"), tar.message);
@@ -193,8 +203,8 @@ enum exit_status command_backup(struct cli *cli)
 		status = write_to_pipe(archive, has_vpn);
 	else
 		status = write_to_file(name, archive, has_vpn);
-	if (status != EXIT_OK && is_first)
-		backup_age_forget(&cli->paths);
+	if (status == EXIT_OK && is_first)
+		backup_age_record(&cli->paths);
 	free(tar.output);
 	return status;
 }

@@ -125,6 +125,18 @@ def test_version_1_backup_is_dated_by_file_times(server, archive, new):
     assert "out of date" in new.ok("domain", "add", "luz.example")
 
 
+@pytest.mark.parametrize("reader", ["missing", "exits", "interrupted", "reads"])
+def test_piped_backup_counts_only_if_it_is_read(server, reader):
+    command = [server.meshctl, "--prefix", server.prefix, "backup", "-"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, bufsize=0) as backup:
+        if reader != "missing":
+            assert backup.stdout.read(-1 if reader == "reads" else 1)
+        if reader == "interrupted":
+            backup.terminate()
+    is_counted = "out of date" in server.ok("domain", "add", "luz.example")
+    assert (backup.returncode == 0) == is_counted == (reader == "reads")
+
+
 def test_warns_when_change_outdates_backup(server, archive):
     assert server.run("backup", f"{archive}/missing/file")[0] != 0
     assert "out of date" not in server.ok("domain", "add", "luz.example")
