@@ -210,6 +210,7 @@ def test_stays_healthy_after_restart(story):
 @pytest.mark.remedy("friend_not_connected")
 def test_replace_the_vps(story):
     home, old, saved = story["home"], story["vps"], f"{sandbox.SCRATCH}/vps.tar"
+    old.sh("echo an earlier backup >/root/vps.tar")
     story.run(step("## Before you start", GUIDE))
     shutil.copy(old.path("/root/vps.tar"), saved)
     old.sh("systemctl stop 'meshd@*' 'tinc@*'")  # as a shutdown would
