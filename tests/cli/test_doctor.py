@@ -72,3 +72,12 @@ def test_lists_failures_before_skipped_checks(doctor):
 )
 def test_tool_failure_is_reported_as_not_run(doctor, check, code):
     assert codes(doctor(code, check)) == [NOT_RUN]
+
+
+@pytest.mark.parametrize("is_container, expected", [("true", []), ("false", ["ntp_off"])])
+def test_leaves_a_containers_clock_to_its_host(doctor, tmp_path, is_container, expected):
+    stub = tmp_path / "systemd-detect-virt"
+    stub.write_text(f"#!/bin/sh\n{is_container}\n")
+    stub.chmod(0o755)
+    code = f"PATH={tmp_path}:$PATH; timedatectl() {{ echo yes; echo no; }}"
+    assert codes(doctor(code, "65-clock")) == expected

@@ -5,7 +5,8 @@
 : || . "$share/variables.sh" # for shellcheck
 
 run_check() {
-	! in_image || return 0 # the host manages the clock
+	# Only a container's host can set the clock.
+	! in_image && ! systemd-detect-virt --container --quiet 2>/dev/null || return 0
 	answer=$(timedatectl show -p CanNTP -p NTPSynchronized --value 2>&1 | paste -sd:)
 	case $answer in
 	*:yes) ;;
@@ -14,7 +15,6 @@ run_check() {
 	*)
 		# timedatectl needs D-Bus, which minimal systems lack. Don't report that in every `status`.
 		[ -e /run/systemd/timesync/synchronized ] || [ "$depth" = quick ] ||
-			systemd-detect-virt --container --quiet 2>/dev/null ||
 			not_run_because "$answer" "The clock was not checked because timedatectl failed."
 		;;
 	esac

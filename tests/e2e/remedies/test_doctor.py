@@ -148,14 +148,22 @@ def test_the_spf_record_relies_on_the_mx(community, operator):
     assert f'"v=spf1 ip4:{community["luz"].public} mx -all"' in community.zones[LUZ]
 
 
+@pytest.fixture
+def bare_metal(luz):
+    """Hides the container that the tests may be running in."""
+    luz.sh("ln -s /bin/false /usr/local/bin/systemd-detect-virt")
+    yield
+    luz.sh("rm /usr/local/bin/systemd-detect-virt")
+
+
 @pytest.mark.remedy("doctor:ntp_off")
-def test_ntp_is_off(luz, operator):
+def test_ntp_is_off(luz, operator, bare_metal):
     luz.write("/usr/local/bin/timedatectl", FAKE_TIMEDATECTL, 0o755)
     operator.repair("luz")
 
 
 @pytest.mark.remedy("doctor:ntp_off")
-def test_no_ntp_client_is_installed(luz, operator):
+def test_no_ntp_client_is_installed(luz, operator, bare_metal):
     apt = '#!/bin/sh\n[ "$*" = "install systemd-timesyncd" ] && rm /usr/local/bin/timedatectl $0\n'
     luz.write("/usr/local/bin/timedatectl", "#!/bin/sh\nprintf 'no\\nno\\n'\n", 0o755)
     luz.write("/usr/local/bin/apt", apt, 0o755)
