@@ -327,7 +327,10 @@ enum exit_status command_doctor(struct cli *cli)
 	json_object_set_new(view, "facts", facts);
 	status = status_exit_status(view);
 	for (size_t i = 0; i < json_array_size(facts) && status == EXIT_OK; i++) {
-		if (fact_is_not_run(json_array_get(facts, i)))
+		const json_t *fact = json_array_get(facts, i);
+
+		/* An advisory check would not change the exit status even if it failed. */
+		if (fact_is_not_run(fact) && !field_equals(fact, "detail", "advisory"))
 			status = EXIT_WARNING;
 	}
 	if (cli->is_explained)

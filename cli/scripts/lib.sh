@@ -187,16 +187,21 @@ smtp_check() {
 #                "silent", "no-rule", "rewritten", "proxy", or "" for a direct connection)
 #   domains      for each domain, the result, code and reason for RCPT TO postmaster, sent from an external
 #                address ("stranger") and from this machine ("postmaster")
-#   open_relay   result, reason, the addresses that relay, how many addresses did not reply, and trusts_vpn:
-#                whether it relays only for clients on a VPN that the operator manages
+#   open_relay   result, reason, the addresses that relay, how many addresses did not reply, and from_vpn:
+#                if that passed and the operator manages the VPN, the result of the same test from the VPN
 test_server() {
 	sh "$share/ingress-rules.sh" "$net" "$1" >/dev/null 2>&1 || : # a failure shows up as "no-rule"
 	meshd-ingress --net "$net" --helo "$(helo_name 2>/dev/null)" --test-server "$@"
 }
 
-# describe_vpn_trust PORT <REPORT: prints a note if test_server's report shows that the server trusts the VPN.
+# describe_vpn_trust PORT <REPORT: prints a note if, by test_server's report, the server may trust the VPN.
 describe_vpn_trust() {
-	[ "$(jq .open_relay.trusts_vpn)" = true ] || return 0
+	from_vpn=$(jq -r .open_relay.from_vpn)
+	[ "$from_vpn" != not_run ] ||
+		info "Could not check whether your mail server on port %s relays mail for the VPN. A \
+			firewall, such as Tailscale's, may have dropped the test. Make sure that the \
+			server's trusted networks (mynetworks in Postfix) don't include the VPN." "$1"
+	[ "$from_vpn" = failed ] || return 0
 	info "Your mail server trusts VPN addresses. Unless a firewall stops them, all machines on the VPN \
 		can send mail to any domain through port %s. If you don't want that, remove the VPN from \
 		the server's trusted networks (mynetworks in Postfix)." "$1"

@@ -81,3 +81,11 @@ def test_leaves_a_containers_clock_to_its_host(doctor, tmp_path, is_container, e
     stub.chmod(0o755)
     code = f"PATH={tmp_path}:$PATH; timedatectl() {{ echo yes; echo no; }}"
     assert codes(doctor(code, "65-clock")) == expected
+
+
+def test_unanswered_test_from_the_vpn_is_reported_without_failing(server, doctor):
+    report = json.dumps({"open_relay": {"result": "passed", "from_vpn": "not_run"}})
+    code = f"domains=luz.example; should_probe() {{ :; }}; test_server() {{ echo '{report}'; }}"
+    status, (finding,) = doctor(code, "47-open-relay")
+    assert (status, finding["code"]) == (OK, NOT_RUN)
+    assert "mynetworks" in server.ok("doctor")

@@ -115,6 +115,11 @@ def test_setup_and_doctor_say_if_the_server_trusts_the_vpn(community):
     for command in "setup home --dry-run", "doctor", "setup relay --dry-run":
         community.wait_for_output("ana", f"meshctl {command}", note)
     assert "VPN addresses" not in ana.sh("meshctl status", check=False)
+
+    anti_spoofing = f"iif lo ip saddr 10.66.0.0/24 ip saddr != {ana.vpn} drop"  # as Tailscale has
+    ana.run("nft", f"table ip vpn {{ chain in {{ type filter hook input priority 0; {anti_spoofing}; }}; }}")
+    assert "may have dropped the test" in ana.sh("meshctl --json doctor", check=False)
+    ana.sh("nft delete table ip vpn")
     ana.sh(f": >/etc/meshd/{NET}/domains; cp /root/main.cf /etc/postfix; systemctl reload postfix")
 
 

@@ -116,7 +116,7 @@ def test_finds_server_bound_to_single_address(home, start, address):
 def test_tries_relaying_from_an_unused_vpn_address(home, start):
     server = start(rig.Server, PORT, f"::ffff:{rig.HOME_VPN}")
     server.replies = {RELAYING: DENIED}
-    assert not report(home)["open_relay"]["trusts_vpn"]
+    assert report(home)["open_relay"]["from_vpn"] == "passed"
     assert [seen.client for seen in server.dialogues if seen.client.startswith("10.")] == ["10.66.0.5"]
 
 

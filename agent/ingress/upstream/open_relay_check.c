@@ -93,6 +93,8 @@ static void on_result(void *context, const struct exchange_result *result)
 	struct open_relay_check *test = context;
 	struct open_relay_check_result *total = &test->result;
 	enum open_relay_result answer = open_relay_classify(result);
+	/* A VPN's anti-spoofing rule can also hide a server behind DNAT, which has no listener here. */
+	bool is_dropped_on_vpn = test->plan.vpn_client.length > 0 && result->timed_out;
 
 	if (answer == OPEN_RELAY_UNKNOWN_DOMAIN && !test->is_without_dns) {
 		probe_address(test, true);
@@ -109,7 +111,7 @@ static void on_result(void *context, const struct exchange_result *result)
 		total->refused_count++;
 		if (result->local_path == LOCAL_PATH_PROXY)
 			proxy_refusals_add(test->plan.refusals, &test->proxy);
-	} else if (result->local_path != LOCAL_PATH_NONE || test->proxy.listener != 0) {
+	} else if (result->local_path != LOCAL_PATH_NONE || test->proxy.listener != 0 || is_dropped_on_vpn) {
 		total->unanswered_count++;
 		if (result->timed_out)
 			test->hung_listener = test->proxy.listener;

@@ -94,25 +94,24 @@ static void on_relay_result(void *context, const struct open_relay_check_result 
 
 static void on_vpn_result(void *context, const struct open_relay_check_result *result)
 {
-	*(bool *)context = result->relaying_count > 0;
+	bool is_trusted = result->relaying_count > 0;
+	const char *word = result_word(is_trusted || result->unanswered_count == 0, !is_trusted);
+
+	json_object_set_new(context, "from_vpn", json_string(word));
 }
 
 /*
- * Returns true if the server relays for clients on a VPN that has no firewall of ours. A port proxy that has
+ * Reports whether the server relays for clients on a VPN that has no firewall of ours. A port proxy that has
  * denied relaying is not asked again, since the server cannot tell its clients apart.
  */
-static bool trusts_vpn(struct ingress *ingress, struct proxy_refusals *refusals)
+static void test_from_vpn(struct ingress *ingress, struct proxy_refusals *refusals, json_t *report)
 {
 	const struct open_relay_check_plan plan = {.refusals = refusals,
 	        .refusals_max = 1,
 	        .vpn_client = open_relay_vpn_client(ingress->settings)};
-	bool is_trusted = false;
 
-	if (vpn_config_kind(&ingress->paths) != VPN_UNMANAGED)
-		return false;
-	open_relay_check_start(ingress, &plan, on_vpn_result, &is_trusted);
+	open_relay_check_start(ingress, &plan, on_vpn_result, report);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
-	return is_trusted;
 }
 
 static json_t *test_relaying(struct ingress *ingress)
@@ -126,8 +125,8 @@ static json_t *test_relaying(struct ingress *ingress)
 	(void)json_file_read_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals);
 	open_relay_check_start(ingress, &plan, on_relay_result, &relaying);
 	uv_run(&ingress->loop, UV_RUN_DEFAULT);
-	json_object_set_new(relaying.report, "trusts_vpn",
-	        json_boolean(relaying.has_passed && trusts_vpn(ingress, &refusals)));
+	if (relaying.has_passed && vpn_config_kind(&ingress->paths) == VPN_UNMANAGED)
+		test_from_vpn(ingress, &refusals, relaying.report);
 	if (refusals.count > 0)
 		(void)json_file_write_record("/run", REFUSALS_FILE, &proxy_refusals_schema, &refusals, 0600);
 	return relaying.report;

@@ -23,7 +23,10 @@ run_check() {
 	[ "$server_port" != 0 ] || server_port=25
 	report=$(test_server "$server_port") || return
 	note=$(printf '%s\n' "$report" | describe_vpn_trust "$server_port")
-	[ -z "$note" ] || fact vpn_trusted note "$note"
+	case $(printf '%s\n' "$report" | jq -r .open_relay.from_vpn) in
+	failed) fact vpn_trusted note "$note" ;;
+	not_run) fact check_not_run detail advisory test "$note" ;;
+	esac
 	report=$(printf '%s\n' "$report" | jq -e .open_relay) || return
 	case $(printf '%s\n' "$report" | jq -r .result) in
 	failed)
