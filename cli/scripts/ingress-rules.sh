@@ -47,6 +47,8 @@ if [ "$1" = --remove ]; then
 	! ls /etc/meshd/*/smarthost-password >/dev/null 2>&1 || TARGET4=
 	remove_rules -4 "$TARGET4" 2>/dev/null
 	remove_rules -6 $TARGET6 2>/dev/null
+	# See block_server_replies in vpn/firewall.sh.
+	while ip -6 rule del pref 32765 to fd42:6d65:7368:1::/64 prohibit 2>/dev/null; do :; done
 else
 	port=${2:-$(meshd-ingress --net "$1" --server-port)}
 	add_rules -4 $TARGET4 192.0.2.1

@@ -68,9 +68,29 @@ def test_friend_cannot_relay_through_a_home(community):
     assert_eva_cannot_relay(community)
 
 
-def test_session_opened_during_a_flush_is_cut_off(community):
+def test_operator_can_open_port_25(community):
     eva, luz = community["eva"], community["luz"]
-    luz.sh(f"systemctl stop meshd-vpn@{NET}; nft delete table inet meshd_{NET}")
+    set_rule = f"cd /etc/tinc/{NET}; echo '%s' >firewall-local.nft; nft -f firewall.nft"
+    luz.sh(set_rule % "tcp dport { 22, 25 } accept")
+    wait_until("the routing rule is gone", lambda: "sport 25 prohibit" not in luz.sh("ip -6 rule"))
+    assert smtp.rcpt(EXTERNAL_SENDER, to=luz.vpn, machine=eva).startswith("250")
+    luz.sh(set_rule % "tcp dport 2500 accept")
+    luz.sh(f"systemctl restart meshd-vpn@{NET}")
+    wait_until("the routing rule is back", lambda: "sport 25 prohibit" in luz.sh("ip -6 rule"))
+
+
+def test_friend_cannot_relay_during_a_flush(community):
+    community["luz"].sh(f"systemctl stop meshd-vpn@{NET}; nft delete table inet meshd_{NET}")
+    assert_eva_cannot_relay(community)
+
+
+def test_uninstalling_removes_the_routing_rules(community):
+    script = "sh /usr/local/share/meshd/ingress-rules.sh"
+    assert "prohibit" not in community["luz"].sh(f"{script} --remove; {script} {NET}; ip -6 rule")
+
+
+def test_session_opened_without_any_rules_is_cut_off(community):
+    eva, luz = community["eva"], community["luz"]
     with smtp.connect(luz.vpn, machine=eva) as session:
         assert session.recv(512).startswith(b"220")
         luz.sh(f"systemctl start meshd-vpn@{NET}")

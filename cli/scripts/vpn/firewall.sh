@@ -69,10 +69,42 @@ firewall_is_current() {
 	firewall_rules | cmp -s - "$vpn_directory/firewall.nft" && { firewall_is_loaded || ! tunnel_exists; }
 }
 
+# closed_mail_ports: prints the ports of the operator's mail server that friends must not reach. It omits
+# those that a rule in firewall-local.nft may open: any rule but one for a plain list of other ports.
+closed_mail_ports() {
+	mail_ports='26 28 465 587'
+	grep -qs "^instance$tab" "$journal_dir/relay" || mail_ports="25 $mail_ports"
+	own_rules=$(grep -hsE '^[^#]*(accept|return|jump|goto|include)' \
+		/etc/tinc/*/firewall-local.nft /etc/wireguard/*.d/firewall-local.nft) || :
+	if [ -n "$own_rules" ]; then
+		! printf '%s\n' "$own_rules" |
+			grep -qvE 'icmp|dport ([0-9{}, ]|ssh|https?|imaps?)+ (counter )?accept' || return 0
+	fi
+	for mail_port in $mail_ports; do
+		case $own_rules in *[!0-9]"$mail_port"[!0-9]*) ;; *) echo "$mail_port" ;; esac
+	done
+}
+
+# block_server_replies: keeps the mail server from answering friends while the nftables ruleset is flushed,
+# which leaves routing rules alone. These come after the ingress's, and all networks share them.
+# `ingress-rules.sh --remove` deletes them. "ipproto tcp" would need /etc/protocols.
+block_server_replies() {
+	set -- pref 32765 to fd42:6d65:7368:1::/64
+	closed=$(closed_mail_ports)
+	blocked=$(ip -6 rule list "$@" | sed -n 's/.* sport \([0-9]*\) .*prohibit.*/\1/p')
+	[ "$blocked" != "$closed" ] || return 0
+	while ip -6 rule del "$@" prohibit 2>/dev/null; do :; done
+	for mail_port in $closed; do
+		ip -6 rule add "$@" ipproto 6 sport "$mail_port" prohibit protocol kernel || return
+	done
+}
+
 # update_firewall: makes the firewall current, if the VPN is managed. The lock keeps the VPN monitor from
 # overwriting setup's rules with older ones. Loading comes first, so that it works on a full disk.
 update_firewall() (
-	[ -n "$vpn" ] && ! firewall_is_current || exit 0
+	[ -n "$vpn" ] || exit 0
+	! tunnel_exists || block_server_replies 2>/dev/null || : # the kernel may lack IPv6 policy routing
+	! firewall_is_current || exit 0
 	umask 077
 	exec 9>>"$vpn_directory/.firewall.lock"
 	flock 9 && rules=$(firewall_rules) || exit
