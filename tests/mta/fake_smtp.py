@@ -125,6 +125,7 @@ class _Session(socketserver.BaseRequestHandler):
             if not line:
                 return
             lines.append(line)
+        self.server.before_verdict()
         scripted = self.server.replies.get("end of DATA")
         if scripted is None:  # record it first: a test looks as soon as its client has the reply
             text, client = b"".join(lines).decode(errors="replace"), self.client_address[0]
@@ -156,6 +157,9 @@ class Server(socketserver.ThreadingTCPServer):
 
     def __exit__(self, *_):
         self.close()
+
+    def before_verdict(self):
+        """Called at the end of DATA, while the client waits. Tests may replace it."""
 
     def handle_error(self, request, client_address):
         """Stays silent: clients that hang up are part of the tests."""

@@ -374,6 +374,21 @@ class TestRelay:
         relay.driver("release", home.domain, as_root=True)
         home.wait_for_message()
 
+    @pytest.mark.parametrize("trigger", ["timer", "release"])
+    def test_deletes_a_message_that_was_held_during_its_delivery(self, relay, home, trigger):
+        home.before_verdict = lambda: relay.driver("hold", home.domain, as_root=True)
+        home.route_through_queue()
+        send(home.user)
+        home.wait_for_message()
+        wait_until("Postfix has recorded the delivery", lambda: not relay.queue(home.domain))
+        (queue_id,) = run("ls", f"{RELAY_QUEUE}/hold").stdout.split()
+        if trigger == "timer":
+            run("meshctl", "--net", "libre", "relay-config")
+        else:
+            relay.driver("release", home.domain, as_root=True)
+        wait_until("its file is gone", lambda: queue_id not in relay.postfix("postqueue", "-j"))
+        assert len(home.messages) == 1
+
     def test_flushes_only_one_home_even_without_the_flush_log(self, relay, new_home):
         back, other = new_home(), new_home()
         for home in (back, other):

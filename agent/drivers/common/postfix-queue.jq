@@ -15,6 +15,7 @@
 #   messages       the result of list-messages; includes outbound mail if ROUTES is given
 #   directions     a line for each message to or from these domains; see `directions`
 #   deferred-ids   the queue IDs of deferred inbound mail
+#   delivered-ids  the queue IDs of held messages that have no recipients left, in any domain
 #   held-ages      the age of each held message, in seconds
 #
 # Unknown fields are ignored. A missing or mistyped required field is an error, because an unparsable listing
@@ -253,6 +254,8 @@ elif $output == "directions" then
 	[inputs | checked_message] | unique_by(.queue_id)[] | directions
 elif $output == "deferred-ids" then
 	[inputs | entries | select(.is_deferred).id] | unique[]
+elif $output == "delivered-ids" then
+	inputs | checked_message | select(.queue_name == "hold" and .recipients == []).queue_id
 elif $output == "held-ages" then
 	inputs | entries | select(.is_held) | now - .arrival_time
 else

@@ -390,6 +390,9 @@ fi
 copy_routes || : # if the disk is full, keep the old copy and carry on
 update_hairpin || : # `meshctl setup relay` tests the result
 expire_outbound_mail || :
+if [ -n "$(find "$relay_queue/hold" -type f -print -quit 2>/dev/null)" ]; then
+	"$share/relay/driver" release-delivered "$var" "$etc" </dev/null || :
+fi
 if [ "$relay_log" = disk ]; then
 	keep_relay_log_on_disk || :
 else
