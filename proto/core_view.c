@@ -122,6 +122,13 @@ static void add_last_seen(const struct core *core, const struct member *member, 
 	view->is_overdue = age_ms >= announce_interval_ms(&core->members, member) * 5 / 2;
 }
 
+static unsigned listed_max(const struct member *member)
+{
+	enum { EACH = 8, SHARED = 8192 }; /* 16,384 in all, with 1,024 members */
+
+	return member->distance <= 1 ? DOMAINS_MAX : EACH + (unsigned)(member->share * SHARED);
+}
+
 struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE])
 {
 	const struct member *member = members_find(&core->members, key);
@@ -142,6 +149,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 
 	if (member != NULL && member_has_card(member)) {
 		view.card = &member->card;
+		view.listed_max = listed_max(member);
 		view.lists_us_as_friend = member_lists_friend(member, core->ctx.key);
 		view.offers_exit = member->card.offers_outbound && friend != NULL && friend->is_allowed;
 		view.serves_us = member_serves(member, core->members.self);

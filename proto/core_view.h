@@ -70,6 +70,11 @@ struct member_view {
 	bool is_served;          /* we relay for it, and it claims a domain */
 	const uint8_t *relays[CARD_SELECTED_MAX]; /* keys of the relays that it selects and that serve it */
 	unsigned relay_count;
+	/*
+	 * How many of its domains, and of its friends, to include in a list of members. Beyond our friends
+	 * this depends on its share, so that fake members cannot make the list huge.
+	 */
+	unsigned listed_max;
 	/* It is in DNS as our relay, but real mail arrives only through other relays. */
 	bool delivers_no_mail;
 	uint64_t delivered_messages; /* messages delivered to our ingress in the last RELAY_COUNT_DAYS */

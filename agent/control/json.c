@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/control/json.h"
 
+#include <limits.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -42,9 +43,11 @@ static json_t *key_list(const uint8_t *const *keys, unsigned count)
 	return list;
 }
 
-static void add_card_fields(json_t *object, const struct core *core, const struct card *card)
+static void add_card_fields(
+        json_t *object, const struct core *core, const struct card *card, unsigned listed_max)
 {
 	const uint8_t *friends[CARD_FRIENDS_MAX];
+	unsigned friend_count = core_view_friends(core, card, friends), omitted = 0;
 	struct bytes domains = card->domains, domain;
 	json_t *list = json_array();
 
@@ -57,10 +60,16 @@ static void add_card_fields(json_t *object, const struct core *core, const struc
 	set_flag(object, "has_dynamic_address", card->has_dynamic_address);
 	if (card->vpn_key.length > 0)
 		set_base64(object, "vpn_key", card->vpn_key);
-	while (domains_next(&domains, &domain))
-		append(list, json_stringn((const char *)domain.data, domain.length));
+	while (domains_next(&domains, &domain)) {
+		if (json_array_size(list) < listed_max)
+			append(list, json_stringn((const char *)domain.data, domain.length));
+		else
+			omitted++;
+	}
 	set(object, "domains", list);
-	set(object, "friends", key_list(friends, core_view_friends(core, card, friends)));
+	if (omitted > 0)
+		set_count(object, "omitted_domains", omitted);
+	set(object, "friends", key_list(friends, friend_count < listed_max ? friend_count : listed_max));
 	set_flag(object, "is_exit", card->offers_outbound);
 }
 
@@ -100,7 +109,7 @@ static json_t *member_object(const struct core *core, const struct member_view *
 	set_flag(object, "is_overdue", member->is_overdue);
 	set_flag(object, "has_card", member->card != NULL);
 	if (member->card != NULL)
-		add_card_fields(object, core, member->card);
+		add_card_fields(object, core, member->card, member->listed_max);
 	if (member->card != NULL && member->card->relays && member->beacon != NULL)
 		set(object, "queue", queue_level_object(member->beacon));
 	set(object, "relays", key_list(member->relays, member->relay_count));
@@ -113,6 +122,8 @@ json_t *json_members(const struct core *core, const char *word)
 	unsigned count = core_view_members(core, word, &members);
 	json_t *list = json_array();
 
+	if (count == 1)
+		members[0].listed_max = UINT_MAX;
 	for (unsigned i = 0; i < count; i++)
 		append(list, member_object(core, &members[i]));
 	free(members);

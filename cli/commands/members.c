@@ -113,6 +113,19 @@ static json_t *claims_new(const json_t *members)
 	return claims;
 }
 
+static void warn_if_incomplete(const json_t *members)
+{
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		if (field_integer(json_array_get(members, i), "omitted_domains") > 0) {
+			fflush(stdout);
+			fputs(_("Some members claim too many domains to list here. For a full list, run:\n"
+			        "  meshctl --json members MEMBER\n"),
+			        stderr);
+			return;
+		}
+	}
+}
+
 enum exit_status command_domain_list_all(struct cli *cli)
 {
 	json_t *members;
@@ -121,6 +134,7 @@ enum exit_status command_domain_list_all(struct cli *cli)
 	if (status != EXIT_OK)
 		return status;
 	status = query_print(cli, render_claims, claims_new(members));
+	warn_if_incomplete(members);
 	json_decref(members);
 	return status;
 }

@@ -66,7 +66,8 @@ static void print_member_row(FILE *out, const json_t *member)
 	print_queue_cell(out, member);
 	fprintf(out, "\t%s", shortened(word_at(domains, 0), DOMAIN_WIDTH).text);
 	if (json_array_size(domains) > 1)
-		fprintf(out, " +%zu", json_array_size(domains) - 1);
+		fprintf(out, " +%zu",
+		        json_array_size(domains) - 1 + (size_t)field_integer(member, "omitted_domains"));
 	fputc('\n', out);
 }
 

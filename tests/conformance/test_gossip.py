@@ -9,6 +9,7 @@ from tests.conformance.pymesh import documents, messages, names, wire
 from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
 from tests.conformance.pymesh.messages import CardVersion
 from tests.conformance.rig import ANA, EVA, LUZ, MAL, PAZ, POOLS, PORT, ROSA, TEO, packed_values, vectors
+from tests.support.sandbox import wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=30)
 
@@ -291,3 +292,20 @@ def test_uses_lowest_age_but_at_least_time_since_first_arrival(ana):
     time.sleep(1.5)
     luz.send_beacon(beacon, age_ms=0)
     assert 1000 <= paz.expect_beacon(LUZ)[1] < 300_000
+
+
+def test_introduced_members_cannot_inflate_the_member_list(ana):
+    def listed():
+        found = {each["name"]: each for each in ana.query("members")}
+        return {"eva", "teo"} <= found.keys() and found
+
+    luz, domains = ana.open(LUZ), {f"d{number}.test" for number in range(5000)}
+    luz.send_card(LUZ.card(ANA, EVA, TEO, domains=domains))
+    wait_until("luz's card is in use", lambda: ana.query("find", "luz")[0].get("domains"))
+    luz.send_card(EVA.card(LUZ, domains=domains))
+    luz.send_card(TEO.card(LUZ, domains=set(sorted(domains)[:100])))
+    members = wait_until("all are admitted", listed)
+    assert [len(members[name]["domains"]) for name in ("luz", "teo")] == [5000, 100]
+    assert len(members["eva"]["domains"]) < 1000
+    assert len(members["eva"]["domains"]) + members["eva"]["omitted_domains"] == 5000
+    assert set(ana.query("find", "eva")[0]["domains"]) == domains
