@@ -492,6 +492,7 @@ static void add_setup(json_t *object, const struct node_view *node)
 	set_optional_text(object, "setup_step", setup_step_names[node->health.step]);
 	set_flag(missing, "outbound", is_home && node->lacks_outbound);
 	set_flag(missing, "alerts", is_home && !settings_want_alerts(node->settings));
+	set_flag(missing, "secondary_dns", node->lacks_secondary_dns);
 	set(object, "still_missing", missing);
 }
 

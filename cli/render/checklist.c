@@ -197,4 +197,11 @@ void print_optional_steps(FILE *out, const json_t *view)
 	}
 	if (command != NULL)
 		fprintf(out, ". %s\n  %s\n", _("Next, run:"), _(command));
+	if (field_flag(field_object(view, "still_missing"), "secondary_dns")) {
+		fputc('\n', out);
+		print_wrapped(out, 0,
+		        _("Still missing: a secondary name server. This machine is your domain's only name "
+		          "server, so senders cannot find your relays while it is down. Add a secondary "
+		          "elsewhere, or move the zone to a DNS provider."));
+	}
 }

@@ -29,5 +29,5 @@ void print_next_step(FILE *out, const json_t *view);
 /* Returns the translated instructions for a server that has a friend but no role. */
 const char *choose_role_text(bool has_public_address);
 
-/* Prints what is "still_missing" in one line, with the command for the first. */
+/* Prints what is "still_missing". Steps that have a command share one line, with the first command. */
 void print_optional_steps(FILE *out, const json_t *view);

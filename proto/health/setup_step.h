@@ -35,3 +35,9 @@ bool setup_expects(const struct members *members, const struct mx_status *mx, co
  * without domains, such as the operator's own VPS, offers one.
  */
 bool setup_lacks_outbound(const struct settings *settings, const struct health_inputs *inputs);
+
+/*
+ * Returns true if all name servers of a local domain run on this machine, so that senders cannot find our
+ * relays while it is down.
+ */
+bool setup_lacks_secondary_dns(const struct domain_auditor *auditor);

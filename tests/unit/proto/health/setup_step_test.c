@@ -117,10 +117,32 @@ static void a_new_domain_does_not_hide_the_problems_of_another(void **state)
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
+static void host_the_zone_here(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	for (unsigned i = 0; result->type == JOB_DOMAIN_AUDIT && i < result->domain_audit.server_count; i++)
+		result->domain_audit.servers[i].is_local = true;
+}
+
+static void a_home_that_is_its_only_name_server_lacks_a_secondary(void **state)
+{
+	(void)state;
+	cluster.world.inside_mx = cluster.world.mx[0]; /* one of the two servers is local */
+	cluster_restart(LUZ);
+	cluster_run(120);
+	assert_false(cluster_view(LUZ).lacks_secondary_dns);
+	cluster.tamper = host_the_zone_here;
+	cluster_restart(LUZ);
+	cluster_run(120);
+	assert_summary(LUZ, HEALTH_MAIL_ARRIVES, SETUP_NONE);
+	assert_true(cluster_view(LUZ).lacks_secondary_dns);
+}
+
 UNIT_MAIN(STOPPED_CLUSTER_TEST(a_domain_is_in_setup_only_until_it_first_works),
         STOPPED_CLUSTER_TEST(a_missing_mx_is_a_failure_after_lost_state),
         STOPPED_CLUSTER_TEST(an_mx_that_names_a_lost_key_is_a_failure),
         STOPPED_CLUSTER_TEST(a_step_does_not_hide_an_mx_that_rejects_mail),
         STOPPED_CLUSTER_TEST(losing_the_relays_during_setup_is_a_failure),
+        CLUSTER_TEST(a_home_that_is_its_only_name_server_lacks_a_secondary),
         CLUSTER_TEST(a_restored_relay_without_contact_is_not_in_setup),
         CLUSTER_TEST(a_new_domain_does_not_hide_the_problems_of_another))
