@@ -146,6 +146,15 @@ const struct message_template fact_templates[] = {
                 .remedy = "{steps}",
         },
         {
+                .code = "disk_read_only",
+                .headline = N_("your disk is read-only"),
+                .text = N_(
+                        "The file system mounted on {path} is read-only, which often follows a disk error."),
+                .remedy = N_("Look for errors in the kernel log (dmesg). If there are any, back up your "
+                             "data, run fsck and reboot. Otherwise, run:\n"
+                             "  mount -o remount,rw {path}"),
+        },
+        {
                 .code = "ntp_off",
                 .headline = N_("your clock may drift"),
                 .text = N_("The clock is not synchronized with NTP. It currently reads {time}."),

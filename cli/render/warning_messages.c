@@ -416,7 +416,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("meshd cannot save its state"),
                 .text = N_("meshd cannot write the relay's lookup tables."),
                 .quote = N_("The error was:"),
-                .remedy = N_("Restore the ownership of its files:\n"
+                .remedy = N_("Unless the disk is full or read-only, restore the files' ownership:\n"
                              "  chown -hR meshd /var/lib/meshd/*\n"
                              "If that doesn't help and this server is a relay, run:\n"
                              "  meshctl setup relay"),

@@ -89,3 +89,8 @@ def test_unanswered_test_from_the_vpn_is_reported_without_failing(server, doctor
     status, (finding,) = doctor(code, "47-open-relay")
     assert (status, finding["code"]) == (OK, NOT_RUN)
     assert "mynetworks" in server.ok("doctor")
+
+
+@pytest.mark.parametrize("options, count", [("ro", 1), ("rw,emergency_ro", 1), ("rw,errors=remount-ro", 0)])
+def test_reports_a_read_only_disk_once(doctor, options, count):
+    assert codes(doctor(f"findmnt() {{ echo /var {options}; }}", "15-disk")).count("disk_read_only") == count

@@ -105,6 +105,18 @@ def test_root_owns_the_state_directory(community, luz, operator):
     community.configure("rosa", "relay", "yes")
 
 
+@pytest.mark.remedy("state_not_writable/roster", "doctor:disk_read_only")
+def test_state_is_on_a_read_only_disk(community, luz, operator):
+    state = f"/var/lib/meshd/{NET}"
+    current = f"jq '.relays[] | select(.until_s == 0).public4' {state}/ingress-relays.json"
+    community.wait_for_output("luz", current, community["rosa"].public)  # so that her leaving is a change
+    luz.sh(f"mount --bind -o ro {state} {state}")
+    community.configure("rosa", "relay", "no")
+    operator.repair("luz")
+    community.configure("rosa", "relay", "yes")
+    luz.sh(f"umount --lazy {state}")
+
+
 def assert_client_is_visible(community):
     """Checks the client address in the message that Operator.repair() just sent."""
     subject = f"\nSubject: message {len(community.mail.sent)}\n"
