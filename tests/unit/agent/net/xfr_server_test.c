@@ -52,6 +52,10 @@ void __wrap_sockaddr_of(const struct address *address, uint16_t port, struct soc
 {
 	int secondary_fd = rig.secondary_fds[address_compare(address, &loopback_address) != 0];
 
+	if (port == 0) { /* a source address; lld also wraps the calls within sockaddr.c */
+		__real_sockaddr_of(address, port, out);
+		return;
+	}
 	assert_true(address->length > 0 && (port == XFR_PORT || port == 53));
 	__real_sockaddr_of(
 	        address, port == XFR_PORT ? rig.primary_port : ntohs(name_of(secondary_fd).sin_port), out);
