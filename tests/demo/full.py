@@ -53,7 +53,9 @@ def take_pictures(luz):
     with luz.network(), Browser() as browser:
         for language, directory in (("en", "doc"), ("es", "doc/es")):
             browser.open("http://127.0.0.1:10656/", language=language)
-            browser.evaluate("document.querySelectorAll('#path ~ *').forEach(each => each.remove())")
+            browser.evaluate(
+                "document.querySelectorAll('#path ~ *, .summary ~ *').forEach(each => each.remove())"
+            )
             browser.screenshot(SOURCE / directory / "status-page.png")
 
 

@@ -28,7 +28,7 @@ class Agents:
         self._network = f"10.66.{random.randrange(256)}"  # so that several demos can run at once
         self._processes = {}  # name: list of Popen
         environment = {
-            "PATH": os.environ["PATH"],
+            "PATH": f"{os.path.dirname(build.meshd)}:{os.environ['PATH']}",
             "LC_ALL": "C.UTF-8",
             "MESHD_SHARE": build.share,
             # Unlike LD_PRELOAD, this may contain spaces.
