@@ -14,6 +14,7 @@
  *   upstream/              the mail server side:
  *     upstream.c           one connection to the mail server
  *     transparent.c        connects from the original client's address
+ *     resumption.c         resumes TLS sessions with a local server
  *     server_monitor.c     periodic probes, for the relays and `meshctl status`
  *     server_check.c       one-time probes, for `meshctl setup` and `meshctl doctor`
  *     address_finder.c     finds a server address that preserves the client's address
@@ -29,6 +30,7 @@
 #include <openssl/ssl.h>
 #include <uv.h>
 
+#include "agent/ingress/upstream/resumption.h"
 #include "agent/log.h"
 #include "proto/event_limit.h"
 #include "proto/ingress/admission.h"
@@ -72,6 +74,7 @@ struct ingress {
 	uint32_t direct_listeners[UPSTREAM_FAMILIES];
 	struct domain_name helo_name;       /* HELO name for probes; may be an address literal or "" */
 	struct identity_history identities; /* how our probes identify themselves */
+	struct resumption resumption;
 
 	struct smarthost smarthost;
 

@@ -140,6 +140,7 @@ static void init_server_tls(struct ingress *ingress)
 	MEMORY(ingress->server_tls != NULL);
 	SSL_CTX_set_min_proto_version(ingress->server_tls, TLS1_2_VERSION);
 	SSL_CTX_set_default_verify_paths(ingress->server_tls);
+	resumption_init_context(ingress->server_tls);
 }
 
 static void reload_if_changed(struct service *service)

@@ -63,6 +63,15 @@ define(`confREFUSE_LA', `1000')
 MAILER(`local')
 MAILER(`smtp')
 """
+_STARTTLS = {  # unit: shell commands
+    "postfix": """postconf -e smtpd_tls_chain_files=/etc/tls/key,/etc/tls/cert
+        postconf -e smtpd_tls_security_level=may smtpd_tls_received_header=yes
+        postconf -M 'tlsproxy/unix=tlsproxy unix - - y - 0 tlsproxy'""",
+    "opensmtpd": """sed -i -e '1i pki own cert "/etc/tls/cert"' -e '1i pki own key "/etc/tls/key"' \
+        -e '/^listen/s/$/ tls pki own/' /etc/smtpd.conf""",
+    "sendmail": """printf 'O %s\\n' ServerCertFile=/etc/tls/cert ServerKeyFile=/etc/tls/key \
+        CACertFile=/etc/tls/cert CACertPath=/etc/tls >>/etc/mail/sendmail.cf""",
+}
 # Modeled on docker-mailserver's jail, which can ban the gateway. This one can ban local addresses.
 _FAIL2BAN = f"""[sshd]
 enabled = false
@@ -224,3 +233,14 @@ def postfix_in_a_container(machine, domain):
         f"smtpd_recipient_restrictions = permit_mynetworks, reject_unauth_destination, {checks}",
         "body_checks = regexp:{{/GTUBE-STANDARD/ REJECT}}",
     )
+
+
+def enable_starttls(server, unit):
+    """Makes a running server offer STARTTLS, as Exim and chasquid already do. Returns False if it cannot."""
+    if unit == "opensmtpd" and "OpenSMTPD 6." in server.sh("smtpd -h 2>&1", check=False):
+        return False  # every handshake fails with OpenSSL 3 (OpenSMTPD/OpenSMTPD#1171)
+    if unit in _STARTTLS:
+        request = f"openssl req -x509 -newkey rsa -noenc -subj /CN={server.host}"
+        server.sh(f"mkdir /etc/tls; {request} -keyout /etc/tls/key -out /etc/tls/cert")
+        server.sh(f"set -e; {_STARTTLS[unit]}; systemctl restart {unit}")
+    return True

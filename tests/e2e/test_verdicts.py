@@ -26,14 +26,14 @@ from tests.support.world import EXTERNAL, mailbox_messages
 
 pytestmark = pytest.mark.sandbox(seconds=200)
 
-HOMES = {  # name: (server, the setting `mta`)
-    "rspamd": (homes.postfix_with_rspamd_and_fail2ban, "postfix"),
-    "classic": (homes.postfix_with_classic_filters, "postfix"),
-    "exim": (homes.exim, "exim"),
-    "opensmtpd": (homes.opensmtpd, "other"),
-    "dnat": (homes.postfix_in_a_container, "other"),
-    "chasquid": (homes.chasquid, "other"),
-    "sendmail": (homes.sendmail, "other"),
+HOMES = {  # name: (server, the setting `mta`, the server's unit)
+    "rspamd": (homes.postfix_with_rspamd_and_fail2ban, "postfix", "postfix"),
+    "classic": (homes.postfix_with_classic_filters, "postfix", "postfix"),
+    "exim": (homes.exim, "exim", "exim4"),
+    "opensmtpd": (homes.opensmtpd, "other", "opensmtpd"),
+    "dnat": (homes.postfix_in_a_container, "other", "postfix"),
+    "chasquid": (homes.chasquid, "other", "chasquid"),
+    "sendmail": (homes.sendmail, "other", "sendmail"),
 }
 RECIPIENT = rf"(?:marta|juan)@(?:{'|'.join(HOMES)})\.example"  # matches test messages but not notices
 INBOX, JUNK, REFUSED, MISSING = "inbox", "junk", "refused", "missing"
@@ -196,11 +196,12 @@ def community(build):
     scenario.ana_founds_the_community(community)
     register_senders(community)
 
-    for number, (name, (start_server, mta)) in enumerate(HOMES.items(), 21):
+    for number, (name, (start_server, mta, unit)) in enumerate(HOMES.items(), 21):
         domain = f"{name}.example"
         home = community.join(name, number, f"--relay no --publish no --mta {mta}")
         community.set_zone(domain, f"@ MX 10 {community.mx(name)}.\nmail A {home.public}")
         home.server = start_server(home, domain)
+        home.has_tls = homes.enable_starttls(home.server, unit)
         home.before = configuration_of(home.server)
         community.befriend(name, "ana")
         community.run(name, f"meshctl domain add {domain}; meshctl setup home --yes")
@@ -319,6 +320,26 @@ def test_chasquid_sees_whether_an_earlier_correspondent_uses_tls(community, repl
     assert same_reply(community, "chasquid", "encrypted", LEGITIMATE) == "250"
     reply = same_reply(community, "chasquid", "plain", dataclasses.replace(LEGITIMATE, uses_tls=False))
     assert reply.startswith("550") and "Security level" in reply
+
+
+@pytest.mark.parametrize("name", HOMES)
+def test_mail_stays_encrypted_when_a_restart_invalidates_the_tls_session(community, replies, name):
+    """SPEC 9.4. Only Postfix's header shows resumption: nothing is signed, so it names no digest."""
+    unit = HOMES[name][2]
+
+    def received_header(label):
+        assert send_with_retries(community, name, "relayed", label, LEGITIMATE)[-1] == "250"
+        text = wait_until("it is delivered", lambda: delivered(community, name).get(f"{label}.relayed"))
+        return re.search(r"^Received: from .*(?:\n\s.*)*", text, re.M)[0]
+
+    before = received_header("before")
+    community[name].server.sh(f"systemctl restart {unit}")
+    first, second = received_header("first"), received_header("second")
+    for header in (before, first, second):
+        assert ("WITH ESMTPS" in header.upper()) == community[name].has_tls, header
+    if unit == "postfix":
+        assert "server-digest" in delivered(community, name)["spf-only.direct"]
+        assert "server-digest" not in before + second
 
 
 def test_deferred_junk_is_not_queued(community):

@@ -96,6 +96,7 @@ class Dialogue:
     connection: socket.socket
     commands: list = field(default_factory=list)
     messages: list = field(default_factory=list)
+    handshake: str = ""  # "full" or "resumed", after STARTTLS
 
 
 class _Handler(socketserver.StreamRequestHandler):
@@ -135,6 +136,7 @@ class _Handler(socketserver.StreamRequestHandler):
                 self.reply(line, "220 Go on")
                 self.request = self.server.tls.wrap_socket(self.request, server_side=True)
                 dialogue.connection = self.request
+                dialogue.handshake = "resumed" if self.request.session_reused else "full"
                 self.setup()
             elif line == "DATA":
                 self.reply(line, "354 Go on")

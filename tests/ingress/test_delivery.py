@@ -259,13 +259,20 @@ def test_third_arrival_is_a_loop(home, server):
     assert home.quarantine()[0]["cause"] == "loop"
 
 
+def tls_context(certificate, version=ssl.TLSVersion.TLSv1_3):
+    """Returns a server's context. Each has its own ticket key, like a server that has restarted."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.maximum_version = version
+    context.load_cert_chain(certificate.path)
+    return context
+
+
 @pytest.fixture
 def certificate(home, server):
     """Makes the mail server appear to be on another machine."""
     certificate = rig.Certificate("mail.far.test")
     sandbox.write("/etc/hosts", f"{rig.ROSA_VPN} mail.far.test other.far.test\n")
-    server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    server.tls.load_cert_chain(certificate.path)
+    server.tls = tls_context(certificate)
     assert socket.gethostbyname("mail.far.test") == rig.ROSA_VPN
     return certificate
 
@@ -309,6 +316,58 @@ def test_uses_tls_to_local_server_unless_live_client_did_not(home, server, certi
     assert ["STARTTLS" in seen.commands for seen in server.deliveries] == [True, False, True]
     server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)  # without a key, so the handshake fails
     assert home.connect().send().startswith("250")
+
+
+def handshakes(home, server, count):
+    """Delivers `count` messages. Returns the kind of TLS handshake that each used."""
+    for _ in range(count):
+        assert home.connect().send().startswith("250")
+    return [seen.handshake for seen in server.deliveries[-count:]]
+
+
+def test_resumes_tls_sessions_with_a_local_server_even_after_it_restarts(home, server, certificate):
+    """SPEC 9.4"""
+    for version in (ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+        server.tls = tls_context(certificate, version)
+        first, *later = handshakes(home, server, 3)
+        assert first and later == ["resumed", "resumed"]  # a probe may have preceded the first
+
+
+def test_never_resumes_a_tls_session_with_a_remote_server(home, server, certificate):
+    """SPEC 9.4"""
+    handshakes(home, server, 1)
+    home.configure(f"home mail.far.test 25 pin {certificate.pin}")
+    home.wait_for(server="ok", visibility="remote")
+    assert handshakes(home, server, 2) == ["full", "full"]
+
+
+class BrokenResumption:
+    """A server's TLS context that issues tickets, but hangs up on a client that offers one."""
+
+    def __init__(self, context, finishes_handshake):
+        self._context, self._finishes_handshake = context, finishes_handshake
+        self._plain_hello_size = None
+        self.failures = 0
+
+    def wrap_socket(self, connection, **options):
+        hello_size = len(connection.recv(65536, socket.MSG_PEEK))
+        self._plain_hello_size = self._plain_hello_size or hello_size
+        if hello_size == self._plain_hello_size:
+            return self._context.wrap_socket(connection, **options)
+        self.failures += 1
+        if self._finishes_handshake:
+            self._context.wrap_socket(connection, **options).close()
+        raise ConnectionAbortedError
+
+
+@pytest.mark.parametrize("finishes_handshake", [False, True])
+def test_uses_full_handshakes_once_resumption_has_failed(home, server, finishes_handshake):
+    """SPEC 9.4. Haraka had this bug (haraka/Haraka#1739)."""
+    server.tls = BrokenResumption(tls_context(home.own), finishes_handshake)
+    assert handshakes(home, server, 3) == ["full"] * 3
+    failures = server.tls.failures
+    assert handshakes(home, server, 3) == ["full"] * 3
+    assert server.tls.failures == failures > 0
 
 
 def test_proxy_header_carries_client_address(home, server, certificate):

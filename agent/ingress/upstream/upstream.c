@@ -70,6 +70,7 @@ struct upstream {
 	int fd;                  /* owned by `stream` */
 	struct proxy_check ends; /* socket endpoints */
 	enum phase phase;
+	bool is_resuming; /* a TLS session was offered, and the server has not yet replied over TLS */
 	struct exchange exchange;
 	off_t message_offset;
 	bool is_line_start;
@@ -136,6 +137,7 @@ static void disconnect(struct upstream *upstream)
 	stream_close(upstream->stream);
 	upstream->stream = NULL;
 	upstream->phase = PHASE_CONNECTING;
+	upstream->is_resuming = false;
 	upstream->pending.length = 0;
 }
 
@@ -285,6 +287,8 @@ static void start_tls(struct upstream *upstream)
 		SSL_set_tlsext_host_name(tls, host);
 	if (upstream->request.plan.needs_tls)
 		MEMORY(SSL_set1_host(tls, host) == 1);
+	else
+		upstream->is_resuming = resumption_offer(&upstream->ingress->resumption, tls);
 	stream_start_tls(upstream->stream, tls);
 	upstream->phase = PHASE_HANDSHAKE;
 }
@@ -338,12 +342,21 @@ static enum progress perform_action(struct upstream *upstream, enum exchange_act
 	return PROGRESS_MADE;
 }
 
+static enum progress retry_with_full_handshake(struct upstream *upstream)
+{
+	resumption_disable(&upstream->ingress->resumption);
+	reconnect(upstream);
+	return PROGRESS_ENDED;
+}
+
 static enum progress step_handshake(struct upstream *upstream)
 {
 	int result = stream_handshake(upstream->stream);
 
 	if (result == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
+	if (result == STREAM_FAILED && upstream->is_resuming)
+		return retry_with_full_handshake(upstream);
 	if (result == STREAM_FAILED && !upstream->request.plan.needs_tls) {
 		upstream->request.plan.wants_tls = false; /* fall back to plaintext like other MTAs */
 		reconnect(upstream);
@@ -388,6 +401,10 @@ static enum progress step_read(struct upstream *upstream)
 
 	if (length == STREAM_AGAIN)
 		return PROGRESS_BLOCKED;
+	/* In TLS 1.3, our side of the handshake finishes before the server has accepted it. */
+	if (length == STREAM_FAILED && upstream->is_resuming)
+		return retry_with_full_handshake(upstream);
+	upstream->is_resuming = false;
 	if (length == STREAM_FAILED)
 		return end(upstream, failure_reason(FAILURE_CLOSED));
 	if (upstream->phase == PHASE_QUITTING)
@@ -570,6 +587,8 @@ static void on_stream(void *owner, bool has_timed_out)
 	if (upstream->phase == PHASE_CONNECTING && !finish_connect(upstream, has_timed_out))
 		return;
 	if (has_timed_out) {
+		if (upstream->is_resuming) /* no time is left for a full handshake until the sender retries */
+			resumption_disable(&upstream->ingress->resumption);
 		upstream->exchange.result.timed_out = true;
 		end(upstream, failure_reason(FAILURE_SILENT));
 		return;
