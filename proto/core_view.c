@@ -138,7 +138,6 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	        .key = key,
 	        .name = configured_name(core, key),
 	        .listed = friend != NULL ? &friend->endpoint : NULL,
-	        .exit = relay_status_exit(&core->relay_status, key),
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
 	        .last_seen_age_s = -1,
 	        .is_connected = peers_up(&core->peers, key) != NULL,

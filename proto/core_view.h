@@ -51,15 +51,14 @@ struct node_view {
 
 struct member_view {
 	const uint8_t *key;
-	const char *name;               /* locally configured name, else the name in its card, else "-" */
-	const char *sponsor;            /* friend that introduced it; NULL if `name` is locally configured */
-	const struct card *card;        /* NULL if we have none */
-	const struct beacon *beacon;    /* NULL if we have none or the member is silent */
-	const struct endpoint *listed;  /* its address in the `friends` file, or NULL */
-	const struct exit_report *exit; /* its exit report, or NULL */
-	unsigned distance;              /* hops in the trust graph: 0 for this server, 1 for a friend */
-	int64_t last_seen_age_s;        /* age of its latest beacon or message; -1 if none since startup */
-	bool is_overdue;                /* that age is at least 2.5 of its beacon intervals */
+	const char *name;              /* locally configured name, else the name in its card, else "-" */
+	const char *sponsor;           /* friend that introduced it; NULL if `name` is locally configured */
+	const struct card *card;       /* NULL if we have none */
+	const struct beacon *beacon;   /* NULL if we have none or the member is silent */
+	const struct endpoint *listed; /* its address in the `friends` file, or NULL */
+	unsigned distance;             /* hops in the trust graph: 0 for this server, 1 for a friend */
+	int64_t last_seen_age_s;       /* age of its latest beacon or message; -1 if none since startup */
+	bool is_overdue;               /* that age is at least 2.5 of its beacon intervals */
 	bool is_self, is_friend, is_connected, is_publisher;
 	bool both_behind_nat; /* see health_both_behind_nat() */
 	/* Its card lists us as a friend, but it is not and was not one of our friends. */

@@ -93,8 +93,6 @@ static json_t *member_object(const struct core *core, const struct member_view *
 	set_flag(object, "is_behind_nat", member->both_behind_nat);
 	set_flag(object, "offers_relay", member->card != NULL && member->card->relays);
 	set_flag(object, "offers_exit", member->offers_exit);
-	if (member->offers_exit)
-		set(object, "exit_addresses", json_exit_addresses(member));
 	set_flag(object, "is_publisher", member->is_publisher);
 	set_flag(object, "names_us", member->lists_us_as_friend);
 	set_flag(object, "serves_us", member->serves_us);

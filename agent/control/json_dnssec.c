@@ -57,23 +57,12 @@ static json_t *ds_list(const struct core *core, const struct guard_view *view)
 	return list;
 }
 
-static json_t *record_list(const struct core *core, const struct guard_advice *advice)
-{
-	json_t *list = json_array();
-
-	for (unsigned i = 0; i < advice->record_count; i++)
-		append(list, json_pack("{s:s, s:o}", "ds", ds_record_text(&advice->records[i].ds).text,
-		                     "member", reference(core, advice->records[i].publisher)));
-	return list;
-}
-
 static json_t *pool_object(const struct core *core, const struct guard_view *view)
 {
 	struct guard_advice advice = ds_guard_advice(view);
-	json_t *object = json_pack("{s:s, s:o, s:o, s:s, s:o, s:I, s:b}", "pool", view->pool->pool, "servers",
+	json_t *object = json_pack("{s:s, s:o, s:o, s:s, s:I}", "pool", view->pool->pool, "servers",
 	        server_list(core, view), "ds", ds_list(core, view), "step", guard_step_name(advice.step),
-	        "records", record_list(core, &advice), "wait_s", (json_int_t)((advice.wait_ms + 999) / 1000),
-	        "may_add_own_ns", advice.may_add_own_ns);
+	        "wait_s", (json_int_t)((advice.wait_ms + 999) / 1000));
 
 	set_reason(object, &view->pool->reason);
 	return object;

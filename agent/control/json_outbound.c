@@ -21,16 +21,6 @@ static json_t *events_object(const struct node_view *node, uint64_t count, int64
 	return object;
 }
 
-json_t *json_exit_addresses(const struct member_view *member)
-{
-	struct address address = exit_address(member->card, member->exit);
-	json_t *list = json_array();
-
-	if (address.length > 0)
-		append(list, json_string(address_text(&address).text));
-	return list;
-}
-
 static json_t *report_object(const struct node_view *node, const struct exit_report *report)
 {
 	json_t *object = json_object(), *stuck = events_object(node, report->stuck, report->stuck_oldest_s);

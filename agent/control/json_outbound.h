@@ -10,6 +10,3 @@
 
 /* Adds the field to `status`, if outbound mail is set up. */
 void json_add_outbound(json_t *status, const struct core *core);
-
-/* Returns a new array of the addresses that an exit sends from. `member` must have a card. */
-json_t *json_exit_addresses(const struct member_view *member);

@@ -40,7 +40,7 @@ struct exit_target {
 	uint8_t key[KEY_SIZE];
 	struct next_hop next_hop;
 	bool has_offer, is_connected, has_report, is_port_blocked, is_at_limit, is_dynamic;
-	struct address address;  /* see exit_address() */
+	struct address address;  /* the address that it sends from */
 	bool is_chosen;          /* it is named in the `exit` setting; otherwise it is only on offer */
 	bool is_expected;        /* it is chosen, or it is dedicated and no exit has been chosen yet */
 	struct domain_name host; /* the name that it has or should get in a local domain, or "" */
@@ -62,9 +62,6 @@ struct exit_monitor {
 	/* When the first exit was added (Unix time); 0 if unknown, or once the mail server has logged in. */
 	int64_t new_since_s;
 };
-
-/* Returns the exit's source address, or an empty one if unknown. `report` may be NULL. */
-struct address exit_address(const struct card *card, const struct exit_report *report);
 
 /* Restores a record of the kind PERSIST_EXIT_ADDRESS to `used`, or PERSIST_ADDED_ADDRESS to `added`. */
 void exit_addresses_restore(struct exit_addresses *addresses, struct bytes value);

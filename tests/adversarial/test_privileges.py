@@ -280,7 +280,7 @@ def test_sanitizes_hostile_meshd_replies(rosa, key):
     """Covers injection into the terminal, the files in /etc/meshd, and the shell."""
     escapes = "\033]0;rm -rf /\007\033[2J\x9bHOSTILE"
     names = ["$(touch /tmp/owned)", "';touch /tmp/owned;'", "*", "x y", "x\nrelay no", "ana"]
-    exits = [{"name": name, "offers_exit": True, "exit_addresses": []} for name in names]
+    exits = [{"name": name, "offers_exit": True} for name in names]
     member = {"key": key, "name": "x 1970-01-01 # \033[2J\nrelay no", "domains": []}
     status = {"name": escapes, "warnings": [{"code": "listen_failed", "reason": escapes}]}
     impersonate_meshd(rosa, {"status": status, "members": exits, "find": [member]})

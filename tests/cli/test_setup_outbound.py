@@ -32,7 +32,7 @@ STUBS = {
 
 
 def offer(name, **more):
-    return {"name": name, "offers_exit": True, "exit_addresses": [f"address-of-{name}"], **more}
+    return {"name": name, "offers_exit": True, **more}
 
 
 class Setup:

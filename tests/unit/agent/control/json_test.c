@@ -174,9 +174,8 @@ static void relay_and_publisher_lists_served_members(void **state)
 	expect(ANA, "routes", "[]",
 	        "[{'domain': 'luz.test', 'member': {'name': 'luz'}, 'next_hop': '10.66.0.12', 'port': 25}]");
 	expect(ANA, "dnssec", "[]",
-	        "{'is_pending': false, 'pools': [{'pool': 'mx.libre.test', 'ds': [], 'records': [], "
-	        "'wait_s': 0,"
-	        " 'step': '*', 'may_add_own_ns': '*', 'servers': ["
+	        "{'is_pending': false, 'pools': [{'pool': 'mx.libre.test', 'ds': [], 'wait_s': 0,"
+	        " 'step': '*', 'servers': ["
 	        " {'host': 'ns1.libre.test', 'address': '*', 'verdict': '*', 'days_left': '-'},"
 	        " {'host': 'ns2.libre.test', 'address': '198.51.100.201', 'member': null}]}]}");
 	expect(ANA, "check-dnssec", "[]", "{'is_pending': true}");
@@ -247,13 +246,13 @@ static void answers_requests_from_relay_helpers(void **state)
 {
 	(void)state;
 	expect(EVA, "policy", "['00', '', '', '', '', '1', 'DATA', '']", "{'verdict': 'disabled'}");
-	expect(LUZ, "find", "['eva']", "[{'offers_exit': false, 'exit_addresses': '-'}]");
+	expect(LUZ, "find", "['eva']", "[{'offers_exit': false}]");
 	cluster.nodes[EVA].settings.outbound_limit = 5;
 	cluster_configure(EVA);
 	cluster_run(120);
 	expect(EVA, "policy", "['00', 'a@luz.test', '', '', '', '0', 'RCPT', '']",
 	        "{'verdict': 'unknown_key'}");
-	expect(LUZ, "find", "['eva']", "[{'offers_exit': true, 'exit_addresses': ['*']}]");
+	expect(LUZ, "find", "['eva']", "[{'offers_exit': true}]");
 	expect(PAZ, "find", "['eva']", "[{'offers_exit': false, 'is_exit': true, 'friends': ['*', '*']}]");
 }
 
@@ -377,7 +376,7 @@ static void signed_pool_reports_records_and_days_left(void **state)
 	expect(LUZ, "dnssec", "[]",
 	        "{'pools': [{'servers': [{'member': {'name': 'ana'}, 'verdict': 'good', 'days_left': 29}],"
 	        " 'ds': [{'role': 'no-key'}, {'role': 'in-use', 'member': {'name': 'ana'}}],"
-	        " 'step': 'remove-ds', 'records': [{'ds': '*', 'member': null}]}]}");
+	        " 'step': 'remove-ds'}]}");
 }
 
 /* --- Outbound mail --- */
