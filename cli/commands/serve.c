@@ -66,9 +66,9 @@ static void select_language(const struct server *server, const char *accept_lang
 	i18n_init(server->language);
 }
 
-static bool write_page(void *context, FILE *body, const char *accept_language)
+static bool write_page(
+        const struct server *server, enum page_tab tab, FILE *body, const char *accept_language)
 {
-	const struct server *server = context;
 	json_t *answers = query_meshd(server->cli, page_commands);
 	int error = errno;
 
@@ -77,9 +77,19 @@ static bool write_page(void *context, FILE *body, const char *accept_language)
 		page_write_unavailable(body, strerror(error));
 		return false;
 	}
-	page_write(body, answers);
+	page_write(body, tab, answers);
 	json_decref(answers);
 	return true;
+}
+
+static bool write_overview(void *context, FILE *body, const char *accept_language)
+{
+	return write_page(context, PAGE_OVERVIEW, body, accept_language);
+}
+
+static bool write_details(void *context, FILE *body, const char *accept_language)
+{
+	return write_page(context, PAGE_DETAILS, body, accept_language);
 }
 
 /*
@@ -141,7 +151,8 @@ static bool parse_port(const char *text, uint16_t *port)
 enum exit_status command_serve(struct cli *cli)
 {
 	static const struct http_resource resources[] = {
-	        {"/", "text/html; charset=utf-8", write_page},
+	        {"/", "text/html; charset=utf-8", write_overview},
+	        {"/details", "text/html; charset=utf-8", write_details},
 	        {"/metrics", "text/plain; version=0.0.4; charset=utf-8", write_metrics},
 	        {"/health", "text/plain; charset=utf-8", write_health},
 	        {NULL, NULL, NULL},

@@ -19,6 +19,7 @@
 #include "cli/web/page_outbound.h"
 #include "cli/web/page_relays.h"
 #include "cli/web/tone.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
 enum {
@@ -49,15 +50,34 @@ static void write_head(FILE *out, const char *headline, const char *server)
 	html(out, "</style>\n");
 }
 
-static void write_header(FILE *out, const json_t *status)
+/* The links are relative, since a reverse proxy may add a path prefix. */
+static void write_tabs(FILE *out, enum page_tab current)
+{
+	static const struct {
+		const char *url, *title;
+	} tabs[] = {
+	        [PAGE_OVERVIEW] = {".", N_("Overview")},
+	        [PAGE_DETAILS] = {"details", N_("Details")},
+	};
+
+	html(out, "<nav>");
+	for (size_t i = 0; i < ARRAY_COUNT(tabs); i++)
+		html(out, "<a href='%s' aria-current='%s'>%s</a>", tabs[i].url,
+		        i == current ? "page" : "false", _(tabs[i].title));
+	html(out, "</nav>\n");
+}
+
+static void write_header(FILE *out, enum page_tab tab, const json_t *status)
 {
 	json_t *headline = status_headline_new(status);
 	const char *text = json_is_string(headline) ? json_string_value(headline) : "";
 	const char *server = field_text(status, "name");
 
 	write_head(out, text, server);
-	html(out, "<header><h1 class='%s'>%s</h1>\n<p><b>%s</b><small>%s</small></p></header>\n",
-	        headline_tone(status), text, server, time_label(field_integer(status, "time"), true).text);
+	html(out, "<header><h1 class='%s'>%s</h1>\n", headline_tone(status), text);
+	write_tabs(out, tab);
+	html(out, "<p><b>%s</b><small>%s</small></p></header>\n", server,
+	        time_label(field_integer(status, "time"), true).text);
 	json_decref(headline);
 }
 
@@ -215,6 +235,10 @@ static void write_queues(FILE *out, const json_t *status, const json_t *queue)
 	json_t *outbound = outbound_queues_new(status);
 	size_t count = json_array_size(queue);
 
+	if (count + json_array_size(outbound) == 0) {
+		json_decref(outbound);
+		return;
+	}
 	open_counter_section(out, "queues", _("Queued messages"), total_count(queue) + total_count(outbound));
 	html(out, "<ul>\n");
 	for (size_t i = 0; i < count && i < QUEUES_SHOWN; i++)
@@ -225,8 +249,6 @@ static void write_queues(FILE *out, const json_t *status, const json_t *queue)
 	if (find_by_field(json_object_get(status, "relay_paths"), "standing", "no_session") != NULL)
 		html(out, "<small>%s</small>",
 		        _("Mail may also be queued at a relay that is not connected."));
-	else if (count + json_array_size(outbound) == 0)
-		html(out, "<small>%s</small>", _("No relay reports queued mail."));
 	json_decref(outbound);
 	if (count > QUEUES_SHOWN)
 		html(out, "<small>%s</small>", _("For the full list, run: meshctl queue"));
@@ -238,44 +260,60 @@ static void write_quarantine(FILE *out, const json_t *status)
 {
 	long long count = field_integer(status, "quarantine_messages");
 
+	if (count <= 0)
+		return;
 	open_counter_section(out, "quarantine", _("In quarantine"), (double)count);
 	html(out, "<small>");
-	if (count > 0) {
-		html_text(out, _("%.1f MiB; the newest is %s old."),
-		        (double)field_integer(status, "quarantine_bytes") / MIB,
-		        age_text(field_integer(status, "quarantine_newest_age_s")).text);
-		html(out, " %s", _("To list them, run as root: meshctl quarantine list"));
-	} else {
-		html(out, "%s", _("Relayed mail that your server rejects is stored here."));
-	}
-	html(out, "</small></section>\n");
+	html_text(out, _("%.1f MiB; the newest is %s old."),
+	        (double)field_integer(status, "quarantine_bytes") / MIB,
+	        age_text(field_integer(status, "quarantine_newest_age_s")).text);
+	html(out, " %s</small></section>\n", _("To list them, run as root: meshctl quarantine list"));
 }
 
-void page_write(FILE *out, const json_t *answers)
+/* --- Tabs --- */
+
+static void write_overview(FILE *out, const json_t *answers)
 {
 	const json_t *status = json_object_get(answers, "status");
-	bool is_home = json_array_size(json_object_get(status, "domains")) > 0;
 
-	write_header(out, status);
 	write_outage(out, status);
+	html(out, "<div class='summary'>\n");
 	if (checklist_is_only_concern(status))
 		write_checklist(out, status);
 	else
 		write_findings(out, status);
-	if (is_home) {
+	html(out, "<div>\n");
+	if (json_array_size(json_object_get(status, "domains")) > 0) {
 		page_write_mail_path(out, status);
-		page_write_relay_week(out, status);
-		page_write_outbound(out, status);
+		page_write_outbound_summary(out, status);
+	} else {
+		page_write_friends(out, answers);
 	}
-	page_write_mesh(out, json_object_get(answers, "members"));
-	page_write_friends(out, answers);
 	html(out, "<div class='columns'>\n");
 	write_queues(out, status, json_object_get(answers, "queue"));
-	if (is_home)
-		write_quarantine(out, status);
-	html(out, "</div>\n");
+	write_quarantine(out, status);
+	html(out, "</div></div></div>\n");
+	page_write_mesh(out, json_object_get(answers, "members"));
+}
+
+static void write_details(FILE *out, const json_t *answers)
+{
+	const json_t *status = json_object_get(answers, "status");
+
+	page_write_relay_week(out, status);
+	page_write_outbound(out, status);
+	page_write_friends(out, answers);
 	page_write_dns(out, status);
 	page_write_events(out, json_object_get(answers, "log"), status);
+}
+
+void page_write(FILE *out, enum page_tab tab, const json_t *answers)
+{
+	write_header(out, tab, json_object_get(answers, "status"));
+	if (tab == PAGE_OVERVIEW)
+		write_overview(out, answers);
+	else
+		write_details(out, answers);
 	write_footer(out);
 }
 

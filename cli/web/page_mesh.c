@@ -14,6 +14,7 @@
 #include "proto/util/alloc.h"
 
 enum {
+	MEMBERS_MIN = 3,          /* a ring of two would only repeat the rest of the page */
 	SMALL_COMMUNITY_MAX = 32, /* in a larger one, only this server and its friends are drawn */
 	NODES_MAX = 64,
 	EQUAL_ANGLES_MAX = 12, /* more nodes get equal rows instead, so that their labels cannot overlap */
@@ -80,15 +81,14 @@ static json_t *ring_new(const json_t *members)
 	return ring;
 }
 
-/* Returns the position of node `index`. The first is at the top, except that a pair is side by side. */
+/* Returns the position of node `index`. The first is at the top. */
 static struct point position(size_t index, size_t count)
 {
 	double turn = (double)index / (double)count;
 	double y = count <= EQUAL_ANGLES_MAX ? -cos(2 * M_PI * turn) : 1 - fabs(4 * turn - 2);
 	double x = copysign(sqrt(1 - y * y), 0.5 - turn);
-	struct point point = {CENTER * (1 + x), CENTER * (1 + y)};
 
-	return count == 2 ? (struct point){point.y, point.x} : point;
+	return (struct point){CENTER * (1 + x), CENTER * (1 + y)};
 }
 
 /* --- Drawing --- */
@@ -109,8 +109,7 @@ static void write_chords(FILE *out, const json_t *ring)
 	size_t count = json_array_size(ring);
 
 	html(out, "<svg class='chords' viewBox='0 0 100 100' preserveAspectRatio='none'>\n");
-	if (count > 2)
-		html(out, "<circle cx='50' cy='50' r='50'/>\n");
+	html(out, "<circle cx='50' cy='50' r='50'/>\n");
 	for (size_t i = 1; i < count; i++) {
 		for (size_t k = i + 1; k < count; k++) {
 			if (member_lists(json_array_get(ring, i), "friends", json_array_get(ring, k)))
@@ -158,7 +157,7 @@ static void write_ring(FILE *out, const json_t *ring)
 {
 	size_t count = json_array_size(ring);
 
-	html(out, "<div class='ring%s' style='--nodes: %d'><svg>\n", count <= 2 ? " pair" : "", (int)count);
+	html(out, "<div class='ring' style='--nodes: %d'><svg>\n", (int)count);
 	write_chords(out, ring);
 	for (size_t i = 0; i < count; i++) {
 		const json_t *member = json_array_get(ring, i);
@@ -242,14 +241,13 @@ void page_write_mesh(FILE *out, const json_t *members)
 {
 	json_t *ring;
 
-	if (json_array_size(members) < 2)
+	if (json_array_size(members) < MEMBERS_MIN)
 		return;
 	ring = ring_new(members);
 	html(out, "<section id='mesh'><h2>%s</h2>\n", _("Community"));
 	write_ring(out, ring);
 	write_legend(out, members);
-	if (json_array_size(members) > 2)
-		write_caption(out, json_array_size(members) - json_array_size(ring));
+	write_caption(out, json_array_size(members) - json_array_size(ring));
 	html(out, "</section>\n");
 	json_decref(ring);
 }

@@ -7,5 +7,5 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Writes the section for meshd's `members` response. Writes nothing if this server is the only member. */
+/* Writes the section for meshd's `members` response. Writes nothing for fewer than three members. */
 void page_write_mesh(FILE *out, const json_t *members);

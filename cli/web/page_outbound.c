@@ -40,3 +40,19 @@ void page_write_outbound(FILE *out, const json_t *status)
 	}
 	json_decref(paragraphs);
 }
+
+void page_write_outbound_summary(FILE *out, const json_t *status)
+{
+	const json_t *outbound = field_object(status, "outbound");
+
+	if (outbound == NULL)
+		return;
+	html(out, "<section id='sending'><h2>%s</h2><p>", _("Outbound mail"));
+	write_state(out, field_text(outbound, "state"));
+	html(out, "<small>");
+	if (json_object_get(outbound, "sent_age_s") == NULL)
+		html(out, "%s", _(" (no mail sent yet)"));
+	else
+		html_text(out, _(" (last used %s)"), ago_label(field_integer(outbound, "sent_age_s")).text);
+	html(out, "</small></p></section>\n");
+}

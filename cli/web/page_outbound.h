@@ -9,3 +9,6 @@
 
 /* Writes the section if outbound mail is set up. `status` is meshd's status response. */
 void page_write_outbound(FILE *out, const json_t *status);
+
+/* Like page_write_outbound(), but writes one line with the overall state. */
+void page_write_outbound_summary(FILE *out, const json_t *status);

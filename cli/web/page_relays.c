@@ -146,7 +146,7 @@ static void write_relay_box(FILE *out, const struct week *week, const struct rel
 	if (!field_flag(relay->entry, "in_dns"))
 		html(out, ", %s", _("not in DNS"));
 	html(out, "</span>");
-	if (week->total > 0)
+	if (week->total > 0 && week->relay_count > 1)
 		html(out, "<span class='share'>%.0f%%</span>", 100 * relay->share);
 	html(out, "</li>\n");
 }

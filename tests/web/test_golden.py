@@ -15,8 +15,8 @@ HERE = Path(__file__).parent
 
 
 def markup(site):
-    """Returns the page without its CSS, version and finding texts (tests/cli/screens covers those)."""
-    page = site.request("/").text
+    """Returns both tabs without the CSS, version and finding texts (tests/cli/screens covers those)."""
+    page = site.request("/").text + site.request("/details").text.partition("</header>")[2]
     page = re.sub(r"<p>[^<]+(?=</p><(pre|blockquote|q)\b)", "<p>...", page)
     page = re.sub(r"(<style>|<pre>|<span>correomesh )[^<]+", r"\1...", page)
     return re.sub(
@@ -62,5 +62,5 @@ def test_every_finding_has_a_complete_title_as_an_event(site):
     for finding in json.loads((SOURCE / "tests/cli/screens/findings.json").read_text(encoding="utf-8")):
         event = {name: finding[name] for name in ("detail", "failure", "domain") if name in finding}
         site.answers["log"] = [{**event, "event": "warning_cleared", "cause": finding["code"]}]
-        title = re.search("Resolved: (.*?)</p>", site.request("/").text)[1]
+        title = re.search("Resolved: (.*?)</p>", site.request("/details").text)[1]
         assert re.fullmatch(r"\w\S*( [\w(]\S*)+", title), finding

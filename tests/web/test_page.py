@@ -11,6 +11,8 @@ from tests.web.communities import community
 
 pytestmark = pytest.mark.slow
 
+DETAILS = "details"
+LAPTOP_WIDTH, LAPTOP_HEIGHT = 1280, 640  # without the browser's toolbars
 ATTACK = "'\"></title></style><img src=//eve.example/x onerror=alert(1)><script>alert(1)</script>&lt;"
 
 
@@ -38,6 +40,35 @@ def test_page_is_self_contained_and_has_no_scripts(site, browser):
     assert browser.each("script") == []
 
 
+def test_the_tabs_link_to_each_other(site, browser):
+    for here, other in itertools.permutations([site.url, site.url + DETAILS]):
+        browser.open(here)
+        assert browser.each("nav a[aria-current=false]", "e.href") == [other]
+
+
+@pytest.mark.parametrize("language", ["en", "es"])
+def test_a_home_with_one_relay_fits_a_laptop_screen(site, browser, language):
+    def sections():
+        browser.open(site.url, LAPTOP_WIDTH, language)
+        assert browser.evaluate("document.documentElement.scrollHeight") <= LAPTOP_HEIGHT
+        assert browser.each(".path .state", "e.scrollWidth - e.clientWidth") == [0]
+        return browser.each("section", "e.id")
+
+    domain, relay = site.status["domains"][0], site.status["relay_paths"][0]
+    site.answers.update(queue=[], members=community(2, 1))
+    site.status.update(domains=[domain], relay_paths=[relay], outbound={"state": "verified"})
+    site.status.update(
+        state="mail_arrives", cause=None, warnings=[], waiting={}, kept={}, quarantine_messages=0
+    )
+    assert sections() == ["path", "sending"]
+
+    relay.update(standing="no_session", in_dns=False)
+    domain["diagnosis"] = {"code": "relay_not_connected", "member": relay, "needs_action": True}
+    site.status.update(state="failing", cause=domain["diagnosis"], outbound={"state": "broken"})
+    assert sections() == ["findings", "path", "sending"]
+    assert "meshctl doctor" in browser.each("#findings pre")[0]
+
+
 def test_diagram_shows_relay_states_and_proportional_bands(site, browser):
     browser.open(site.url)
     assert browser.each("#path .path li", "e.innerText.split(/\\s+/).join(' ')") == [
@@ -52,7 +83,7 @@ def test_diagram_shows_relay_states_and_proportional_bands(site, browser):
 
 
 def test_weekly_chart_shows_when_a_relay_stopped(site, browser):
-    browser.open(site.url)
+    browser.open(site.url + DETAILS)
     assert browser.each("#week td:nth-child(2)") == ["4min ago", "11min ago", "2d ago"]
     assert browser.each("#week svg", "e.querySelectorAll('.messages').length") == [7, 7, 5]
     assert browser.each("#week svg", "e.lastElementChild.classList[0]") == ["canaries", "canaries", "hours"]
@@ -83,7 +114,7 @@ def test_an_outage_is_shown_once_for_all_domains(site, browser):
 
 
 def test_weekly_table_has_one_labeled_value_per_line_on_a_phone(site, browser):
-    browser.open(site.url, 360)
+    browser.open(site.url + DETAILS, 360)
     cells = "#week tr:last-child td"
     assert len(set(browser.each(cells, "e.getBoundingClientRect().top"))) == 5
     assert browser.each(cells, "getComputedStyle(e, '::before').content")[3] == '"Messages"'
@@ -99,7 +130,7 @@ def test_shows_queued_mail_and_delivered_backlog(site, browser):
 
 
 @pytest.mark.parametrize(
-    "size, friends, drawn", [(2, 1, 2), (9, 3, 9), (30, 5, 30), (1000, 12, 13), (300, 256, 64)]
+    "size, friends, drawn", [(3, 2, 3), (40, 1, 2), (9, 3, 9), (30, 5, 30), (1000, 12, 13), (300, 256, 64)]
 )
 @pytest.mark.parametrize("width, language, scheme", [(1000, "en", "light"), (360, "es", "dark")])
 def test_community_diagram_is_legible(site, browser, size, friends, drawn, width, language, scheme):
@@ -120,7 +151,7 @@ def test_community_diagram_is_legible(site, browser, size, friends, drawn, width
 
 
 def test_each_friend_has_a_row(site, browser):
-    browser.open(site.url)
+    browser.open(site.url + DETAILS)
     assert browser.each("#friends tr", "[...e.cells].map(cell => cell.innerText)")[1:] == [
         ["ana", "connected", "yes", "no", "0"],
         ["paz", "not connected, seen 1h 30min ago", "yes", "yes", "2"],
@@ -134,12 +165,13 @@ def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browse
     next(each for each in site.answers["members"] if each["name"] == "ana")["connected"] = False
     browser.open(site.url)
     assert browser.each("#path .path li .state")[0] == "failing"
+    browser.open(site.url + DETAILS)
     assert browser.each("#friends td.number")[0] == "unknown"
 
 
 def test_shows_dns_records_with_their_states(site, browser):
     site.status["dns_records"][1].update(state="later", note="blocked")
-    browser.open(site.url)
+    browser.open(site.url + DETAILS)
     assert browser.each("#dns .state") == ["OK", "later", "keep"]
     assert browser.each("#dns code")[:2] == ["@", f"10 {site.status['mx']}."]
     assert "Don't add" in browser.each("#dns .records p")[-1]
@@ -147,7 +179,7 @@ def test_shows_dns_records_with_their_states(site, browser):
 
 
 def test_describes_events_and_shows_every_error(site, browser):
-    browser.open(site.url)
+    browser.open(site.url + DETAILS)
     assert browser.each("#events p") == [
         "paz's mail server is down; queuing its mail.\nConnection refused",
         "Connected to rosa.",
@@ -164,7 +196,7 @@ def test_event_text_follows_finding_detail(site, browser):
         "domain": "luz.example",
     }
     site.answers["log"] = [event, {**event, "member": "ana"}]
-    browser.open(site.url)
+    browser.open(site.url + DETAILS)
     assert browser.each("#events p") == [
         "Warning: your MX still points to ana",
         "Warning: your MX still points to another member",
@@ -173,19 +205,20 @@ def test_event_text_follows_finding_detail(site, browser):
 
 def test_a_long_record_is_not_cut_off_on_a_phone(site, browser):
     site.status["dns_records"][0].update(type="TLSA", value="3 1 1 " + "ab" * 32)
-    browser.open(site.url, 420)
+    browser.open(site.url + DETAILS, 420)
     assert set(browser.each("#dns td", "e.scrollWidth - e.clientWidth")) == {0}
     assert browser.each("header p", "e.offsetHeight")[0] < 60
 
 
-def test_escapes_every_string_from_meshd(site, browser):
+@pytest.mark.parametrize("tab", ["", DETAILS])
+def test_escapes_every_string_from_meshd(site, browser, tab):
     elements = []
     for text in ("harmless", ATTACK):
         site.answers = replace_strings(site.answers, text)
-        browser.open(site.url)
+        browser.open(site.url + tab)
         elements.append(browser.each("*", "[e.tagName, ...e.getAttributeNames()]"))
     assert elements[0] == elements[1]
-    assert browser.each("#events q")[0] == ATTACK
+    assert ATTACK in browser.each("q")
 
 
 def test_csp_blocks_injected_scripts(site, browser):
@@ -195,17 +228,18 @@ def test_csp_blocks_injected_scripts(site, browser):
 
 
 @pytest.mark.parametrize("width, language, scheme", [(1000, "en", "light"), (360, "es", "dark")])
-def test_it_fits_the_window(site, browser, width, language, scheme):
-    browser.open(site.url, width, language, scheme)
+@pytest.mark.parametrize("tab", ["", DETAILS])
+def test_it_fits_the_window(site, browser, tab, width, language, scheme):
+    browser.open(site.url + tab, width, language, scheme)
     if directory := os.environ.get("SCREENSHOTS"):
-        browser.screenshot(f"{directory}/page-{width}.png")
+        browser.screenshot(f"{directory}/{tab or 'overview'}-{width}.png")
     assert browser.evaluate("document.documentElement.lang") == language
     site.answers = replace_strings(site.answers, "w" * 100)
-    browser.open(site.url, width, language, scheme)
+    browser.open(site.url + tab, width, language, scheme)
     assert browser.evaluate("document.documentElement.scrollWidth") <= width
 
 
 @pytest.mark.translation
 def test_the_page_is_translated(site, browser):
-    browser.open(site.url, language="es")
+    browser.open(site.url + DETAILS, language="es")
     assert browser.each("#week h2") == ["Últimos 7 días"]

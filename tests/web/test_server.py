@@ -12,7 +12,7 @@ import pytest
 from tests.support import sandbox, schema
 from tests.support.build import SOURCE
 
-PATHS = ["/", "/metrics"]
+PATHS = ["/", "/details", "/metrics"]
 
 
 def test_listens_only_on_127_0_0_1(site):
@@ -96,7 +96,7 @@ def test_every_described_event_exists_in_meshd():
 
 def test_page_and_metrics_report_meshd_down(site):
     site.answers.clear()
-    page, metrics = map(site.request, PATHS)
+    page, _, metrics = map(site.request, PATHS)
     assert page.status == 503 and "service restart meshd" in page.text
     assert metrics.status == 200 and metrics.text.endswith('\nmeshd_up{net="libre"} 0\n')
 
@@ -116,7 +116,7 @@ def test_page_and_metrics_report_meshd_down(site):
 )
 def test_malformed_response_neither_crashes_nor_looks_healthy(site, answer):
     site.answers = dict.fromkeys(site.answers, answer)
-    page, metrics = map(site.request, PATHS)
+    page, _, metrics = map(site.request, PATHS)
     assert page.status == metrics.status == 200
     assert "good'" not in page.text and "verified" not in metrics.text
 

@@ -29,7 +29,7 @@ def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(communi
         prometheus.wait_for_series('meshd_domain_state{state="verified"} == 1')
         send_through(community, "ana")
         prometheus.wait_for_series('meshd_relay_messages{relay="ana"} > 0')
-        page = luz.sh("curl -fsS http://127.0.0.1:10656/")
+        page = luz.sh("curl -fsS http://127.0.0.1:10656/details")
         assert "class='messages'" in page and "class='canaries'" in page
 
         luz.sh("systemctl stop postfix")
