@@ -296,6 +296,7 @@ static void answer_job(struct node *node, const struct effect *effect)
 		node->notices[effect->request->outage.kind]++;
 	else if (result.type == JOB_LIST_MESSAGES)
 		answer_listing(node, &result.messages);
+	cluster.request = effect->request;
 	if (cluster.tamper != NULL)
 		cluster.tamper((enum node_index)(node - cluster.nodes), &result);
 	core_job_done(node->core, cluster.now, &result);

@@ -67,6 +67,7 @@ struct cluster {
 	bool is_flooded; /* follow each canary with forged and replayed tokens */
 	/* If set, may change each result before the node gets it. */
 	void (*tamper)(enum node_index node, struct job_result *result);
+	const struct job_request *request; /* of that result; valid only during tamper() */
 	struct {
 		enum mx_lookup_status mx_status;
 		enum sts_record sts;
