@@ -10,6 +10,8 @@
 #include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
+#define EXIT_NAME_SPF SPF_VERSION " a -all"
+
 enum {
 	TEXT_SIZE = DOMAIN_LENGTH_MAX + HOST_LABEL_BYTES + 2, /* a host name with any of our prefixes */
 };
@@ -354,6 +356,18 @@ static void add_spf(struct builder *builder, const struct mx_plan *plan)
 	}
 }
 
+/*
+ * Returns what an exit's name is used for. An exit chooses its member name and reports its own address, so it
+ * can make any host look stale. Only the SPF record that we give a new name shows that it was made for an
+ * exit.
+ */
+static enum exit_host exit_host_use(const struct spf_result *found)
+{
+	bool is_ours = strcmp(found->unchanged, EXIT_NAME_SPF) == 0;
+
+	return found->host == EXIT_HOST_STALE && !is_ours ? EXIT_HOST_CLAIMED : found->host;
+}
+
 /* Adds the records for an exit's name, which receivers check for bounces and auto-replies. */
 static void add_exit_name(struct builder *builder, const struct exit_target *exit)
 {
@@ -377,15 +391,16 @@ static void add_exit_name(struct builder *builder, const struct exit_target *exi
 
 	if (!exit->is_host_proposed && (found->host != EXIT_HOST_RIGHT || needs_change))
 		return; /* or an exit could have any name in our zone added or changed */
-	add_address(builder, address_verdicts[found->host], host, &exit->address)->member = exit->key;
-	if (found->host == EXIT_HOST_CLAIMED)
+	add_address(builder, address_verdicts[exit_host_use(found)], host, &exit->address)->member =
+	        exit->key;
+	if (exit_host_use(found) == EXIT_HOST_CLAIMED)
 		return;
 	if (found->has_record)
 		add_suggestion(
 		        builder, plain(needs_change ? DNS_STATE_CHANGE : DNS_STATE_OK), host, found, "");
 	else /* a name that exists already may have other senders */
 		add(builder, plain(DNS_STATE_MISSING), host, "TXT",
-		        found->host == EXIT_HOST_FREE ? SPF_VERSION " a -all" : SPF_VERSION " a ?all");
+		        found->host == EXIT_HOST_FREE ? EXIT_NAME_SPF : SPF_VERSION " a ?all");
 	add_pointer(builder,
 	        plain(has_ptr            ? DNS_STATE_OK
 	                : report != NULL ? DNS_STATE_CHANGE

@@ -116,9 +116,11 @@ static bool has_role(const struct planner *planner, unsigned roles)
 /* Returns true unless, without our relays, senders would try this server first or have nowhere to go. */
 static bool may_go_elsewhere(const struct planner *planner)
 {
-	return planner->audit->has_other_implicit_mx ||
-	       (has_role(planner, ROLES_ELSEWHERE) && first_preference(planner, ROLES_ELSEWHERE) <=
-	                                                      first_preference(planner, ROLE_THIS_SERVER));
+	if (!has_role(planner, ROLES_ELSEWHERE))
+		return planner->audit->has_other_implicit_mx;
+	/* Without a public address, this server is probably unreachable, and the next host gets the mail. */
+	return planner->ctx->settings->public4.length == 0 ||
+	       first_preference(planner, ROLES_ELSEWHERE) <= first_preference(planner, ROLE_THIS_SERVER);
 }
 
 /* --- Our record --- */
@@ -226,6 +228,13 @@ static bool may_pass_spf_as_mx(const struct planner *planner, const struct audit
 	return host->address_count > 0 && (spf == NULL || spf->uses_mx);
 }
 
+/* Returns true unless this server has an exit, or its outgoing port 25 appears to be blocked. */
+static bool may_send_directly(const struct planner *planner)
+{
+	return planner->ctx->settings->exit_count == 0 &&
+	       !reachability_all_failed(planner->inputs->reachability);
+}
+
 static struct mx_step step_of(enum dns_state state, const char *note)
 {
 	return (struct mx_step){.state = state, .note = note};
@@ -246,7 +255,7 @@ static struct mx_step judge_after_move(
 	if (!may_pass_spf_as_mx(planner, host))
 		return step_of(DNS_STATE_REMOVE, NULL);
 	/* Behind NAT, the host may be this very server, which still sends its own mail. */
-	if (planner->ctx->settings->public4.length == 0 && !exit_monitor_expects_any(planner->inputs->exits))
+	if (planner->ctx->settings->public4.length == 0 && may_send_directly(planner))
 		return step_of(DNS_STATE_KEEP, "own_sender");
 	return step_of(DNS_STATE_REMOVE, "loses_spf");
 }

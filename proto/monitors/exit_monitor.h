@@ -79,9 +79,6 @@ const struct exit_target *exit_monitor_get(const struct exit_monitor *monitor, c
 /* Returns true if no expected exit has `address`. */
 bool exit_monitor_is_former(const struct exit_monitor *monitor, const struct address *address);
 
-/* Returns true if we send through an exit, or are about to. */
-bool exit_monitor_expects_any(const struct exit_monitor *monitor);
-
 /* Returns the result of the last SPF lookup for `domain`, or NULL if there was none or it failed. */
 const struct spf_result *exit_monitor_spf(const struct context *ctx, const char *domain);
 

@@ -16,6 +16,7 @@ static struct mx_record own_mx;
 static struct {
 	struct exit_names_result names;
 	enum exit_host host;
+	bool has_listed_spf;
 } vps;
 
 static struct {
@@ -40,6 +41,9 @@ static void complete_result(enum node_index node, struct job_result *result)
 	        .has_record = result->type == JOB_SPF_LOOKUP,
 	        .unchanged = "v=spf1 -all",
 	        .host = vps.host};
+	if (result->type == JOB_EXIT_HOST && vps.has_listed_spf)
+		result->spf = (struct spf_result){
+		        .has_record = true, .unchanged = "v=spf1 a -all", .host = vps.host};
 }
 
 /* Gives the static MX the addresses and the pins of the nodes whose bits are set. */
@@ -141,6 +145,16 @@ static void another_server_is_joined_only_after_a_move(void **state)
 	assert_records("untested A, untested A, later MX5, keep MX10");
 }
 
+static void second_mx_may_get_the_mail_of_a_server_without_a_public_address(void **state)
+{
+	(void)state;
+	cluster.world.mx[1] = (struct mx_record){20, "provider.test"};
+	assert_records("missing A, missing A, missing MX50, keep MX10, keep MX20");
+	hide_home();
+	cluster.world.mx_host.status = MX_HOST_OURS;
+	assert_records("later A, later A, later MX50, keep MX10, keep MX20");
+}
+
 static void implicit_mx_counts_as_another_server_but_null_mx_does_not(void **state)
 {
 	(void)state;
@@ -193,6 +207,9 @@ static void server_that_sends_directly_keeps_its_spf_pass(void **state)
 	assert_records("change TXT, remove MX10");
 	hide_home();
 	assert_records("keep MX10");
+	cluster.nodes[LUZ].is_port25_blocked = true;
+	cluster_run(600);
+	assert_records("remove MX10");
 }
 
 static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **state)
@@ -325,6 +342,11 @@ static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 	offer_exit();
 	assert_records("missing A, missing TXT, change PTR, change TXT, keep MX10");
 	assert_warnings(LUZ, "");
+	vps.host = EXIT_HOST_STALE;
+	assert_records("untested A, change TXT, keep MX10");
+	vps.has_listed_spf = true;
+	assert_records("change A, change PTR, change TXT, keep MX10");
+	vps.has_listed_spf = false;
 	vps.host = EXIT_HOST_TAKEN;
 	assert_records("change TXT, keep MX10");
 	vps.host = EXIT_HOST_FREE;
@@ -358,6 +380,7 @@ static void name_of_a_shared_exit_gets_no_spf_record(void **state)
 #define RECORDS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
 UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
+        RECORDS_TEST(second_mx_may_get_the_mail_of_a_server_without_a_public_address),
         RECORDS_TEST(implicit_mx_counts_as_another_server_but_null_mx_does_not),
         RECORDS_TEST(move_promotes_a_working_backup_and_keeps_this_server),
         RECORDS_TEST(misspelled_name_is_replaced),
