@@ -423,6 +423,11 @@ struct finding domain_diagnose_hosts(
 	struct finding diagnosis =
 	        audit->server_count > 0 ? plain_finding(FINDING_NONE) : finding_pending("mx", NULL);
 
+	/* While the relays are only a backup, the record for this server is the one that senders prefer. */
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		if (audit->hosts[i].status == MX_HOST_OURS && audit->hosts[i].preference < preference)
+			preference = audit->hosts[i].preference;
+	}
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
 		struct finding finding = diagnose_host(inputs, host, preference);

@@ -3,12 +3,6 @@
 
 #include <string.h>
 
-/* Returns true if every MX host has TLSA records. If one has none, there is no protection to lose. */
-static bool has_dane(const struct dane_answer *answer)
-{
-	return dane_find_host(answer, true) != NULL && dane_find_host(answer, false) == NULL;
-}
-
 static bool pool_is_signed(const struct context *ctx, const struct health_inputs *inputs)
 {
 	return ctx->settings->pool_count > 0 &&
@@ -33,7 +27,8 @@ struct finding mx_guard_before_change(
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
 		return finding_pending("mx", NULL);
 	/* A static MX keeps the protection, because its TLSA records are published first. */
-	if (has_dane(dane) && ctx->settings->pool_count > 0 && !pool_is_signed(ctx, inputs))
+	if (dane_find_host(dane, true) != NULL && ctx->settings->pool_count > 0 &&
+	        !pool_is_signed(ctx, inputs))
 		return plain_finding(FINDING_MX_WOULD_LOSE_DANE);
 	return finding_make(mx->sts == STS_RECORD_PRESENT ? FINDING_MX_STS_POLICY : FINDING_NONE, NULL, NULL);
 }

@@ -107,6 +107,19 @@ static void reports_other_mx_that_fails_or_receives_our_mail(void **state)
 	assert_diagnosis("ok luz.test");
 }
 
+static void another_backup_behind_this_server_is_fine(void **state)
+{
+	static struct audited_host hosts[] = {{.name = "mail.test", .preference = 1, .status = MX_HOST_OURS},
+	        {.name = "old.test", .preference = 2, .status = MX_HOST_ACCEPTS}};
+
+	(void)state;
+	audit.hosts = hosts;
+	audit.host_count = ARRAY_COUNT(hosts);
+	assert_diagnosis("ok luz.test");
+	hosts[0].preference = 2;
+	assert_diagnosis("mx_host_untested/other_server luz.test old.test 2");
+}
+
 /* Sets the domain's only MX record in both DNS and the audit. "" removes it. */
 static void set_mx(const char *name, enum mx_host_status status)
 {
@@ -157,5 +170,6 @@ static void reports_proxied_mx_that_may_be_ours(void **state)
 UNIT_MAIN(CASE(blames_disagreement_on_server_without_our_mx),
         CASE(checks_signatures_only_with_ds_and_responding_server),
         CASE(no_response_is_failure_unless_resolver_answers),
-        CASE(reports_other_mx_that_fails_or_receives_our_mail), CASE(reports_alias_instead_of_missing_mx),
+        CASE(reports_other_mx_that_fails_or_receives_our_mail),
+        CASE(another_backup_behind_this_server_is_fine), CASE(reports_alias_instead_of_missing_mx),
         CASE(only_null_mx_proves_that_mail_is_rejected), CASE(reports_proxied_mx_that_may_be_ours))

@@ -69,7 +69,10 @@ static void does_not_suggest_mx_that_breaks_dane_or_mta_sts(void **state)
 	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
 	core_check(cluster.nodes[LUZ].core, cluster.now);
 	expect_for_mx(old_mx, no_record, "mx_would_lose_dane");
-	cluster.world.dane.host_count = 2; /* a second MX without TLSA: there is nothing to lose */
+	cluster.world.dane.host_count = 2; /* senders still verify the first MX if a second has no TLSA */
+	core_check(cluster.nodes[LUZ].core, cluster.now);
+	expect_after(20, "mx_would_lose_dane");
+	cluster.world.dane.hosts[0].has_tlsa = false;
 	core_check(cluster.nodes[LUZ].core, cluster.now);
 	expect_after(20, "mx_sts_policy");
 	expect_for_mx(no_record, no_record, "mx_sts_policy");
