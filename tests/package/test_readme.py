@@ -198,6 +198,13 @@ def test_ana_is_the_backup_mx_while_the_container_is_replaced(friends):
     luz.sh("podman healthcheck run correomesh")
 
 
+def test_the_relays_become_the_first_mx(friends):
+    for command in step("### 5. Share"):
+        domain = friends[command[0]].domain
+        friends.set_zone(domain, dns_table.apply(friends.zones[domain], friends.run([command]), domain))
+    friends.wait_until_green()
+
+
 def test_a_third_friend_joins(friends):
     friends.add("rosa")
     friends.run(step("## Add another friend"), pasted=["rosa", "rosa", "luz"])
