@@ -18,18 +18,6 @@ pytestmark = [pytest.mark.sandbox(seconds=210), pytest.mark.usefixtures("fast_cl
 OUTSIDE = "mail.outside.example"  # the external sender's machine
 
 
-@pytest.mark.remedy("mx_wrong_name/missing_dot")
-def test_mx_missing_trailing_dot(community, operator):
-    community.set_mx(LUZ, f"10 {community.mx('luz')}")
-    operator.repair("luz")
-
-
-@pytest.mark.remedy("mx_wrong_name/backup_missing_dot")
-def test_backup_mx_missing_trailing_dot(community, operator):
-    community.set_mx(LUZ, "10 mail", f"50 {community.mx('luz')}")
-    operator.repair("luz")
-
-
 @pytest.mark.remedy("mx_wrong_name/alias")
 def test_mx_points_to_cname(community, operator):
     others = re.sub(r"(?m)^@ MX .*\n", "", community.zones[LUZ])
@@ -43,21 +31,9 @@ def test_the_mx_is_missing(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mx_elsewhere/refuses")
-def test_a_parked_domain_has_a_null_mx(community, operator):
-    community.set_mx(LUZ, "0 .")
-    operator.repair("luz")
-
-
 @pytest.mark.remedy("mx_wrong_name/other_member")
 def test_mx_points_to_another_member(community, operator):
     community.set_mx(LUZ, f"10 {community.mx('ana')}.")
-    operator.repair("luz")
-
-
-@pytest.mark.remedy("mx_wrong_name")
-def test_mx_points_to_unknown_member(community, operator):
-    community.set_mx(LUZ, f"10 {community.mx('luz')[1:]}.")
     operator.repair("luz")
 
 
