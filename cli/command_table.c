@@ -46,7 +46,8 @@ const struct command command_table[] = {
 		.options = {
 			{"--zone", NULL, N_("print the records in zone file format")},
 			{"--dane", NULL, N_("also list the TLSA records that would enable DANE")},
-			{"--move", N_("DOMAIN"), N_("rank your relays first; all its mailboxes must be here")},
+			{"--move", N_("DOMAIN"),
+				N_("rank your relays first; all its mailboxes must be here")},
 		},
 		.examples = {"dns", "dns --zone", "dns --move luz.example"},
 	},
