@@ -209,13 +209,28 @@ static struct forecast forecast_delivery(struct world *world, const struct domai
 
 /* --- Checking the status --- */
 
-/* A warning is enough for held mail, since the hold is deliberate and new mail still arrives. */
-static bool is_green(const struct domain *domain, enum problem problem)
+/*
+ * A warning is enough for held mail, since the hold is deliberate and new mail still arrives. It is also
+ * enough for a relay that senders bypass or that queues the mail, provided that the warning covers that
+ * relay.
+ */
+static bool is_enough(const struct finding *warning, enum problem problem, const struct node *culprit)
+{
+	if (warning->code == FINDING_MESSAGES_ON_HOLD)
+		return problem == PROBLEM_HELD;
+	if (problem != PROBLEM_UNUSABLE_RELAY && problem != PROBLEM_QUEUED)
+		return false;
+	return warning->code == FINDING_RELAYS_NOT_CONNECTED ||
+	       (finding_type(warning->code)->severity >= SEVERITY_ACTION &&
+	               memcmp(warning->member, culprit->key, KEY_SIZE) == 0);
+}
+
+static bool is_green(const struct domain *domain, enum problem problem, const struct node *culprit)
 {
 	struct node_view view = core_view_node(domain->home->core);
 
-	for (unsigned i = 0; i < view.warning_count && problem == PROBLEM_HELD; i++) {
-		if (view.warnings[i].code == FINDING_MESSAGES_ON_HOLD)
+	for (unsigned i = 0; i < view.warning_count; i++) {
+		if (is_enough(&view.warnings[i], problem, culprit))
 			return false;
 	}
 	for (unsigned i = 0; i < view.domain_count; i++) {
@@ -266,7 +281,7 @@ static void check_episode(struct world *world, const struct domain *domain, enum
 	enum excuse excuse = excuse_green(world, domain, problem, culprit->node);
 
 	episode->duration_ms += MINUTE;
-	episode->green_ms = is_green(domain, problem) ? episode->green_ms + MINUTE : 0;
+	episode->green_ms = is_green(domain, problem, culprit->node) ? episode->green_ms + MINUTE : 0;
 	/* The first sample counts as a minute, but may have been a moment. */
 	if (episode->duration_ms <= GREEN_MAX_MS + MINUTE || !rule_applies(world, RULE_NO_FALSE_OK, excuse))
 		return;
