@@ -27,6 +27,7 @@ struct ingress_status ingress_status_persistent(const struct ingress_status *sta
 	        .counts = status->counts,
 	        .count_count = status->count_count,
 	        .streaks.accepted = status->streaks.accepted,
+	        .streaks.waiting = status->streaks.waiting,
 	        .size_limit = status->size_limit,
 	        .kept_last_s = status->kept_last_s,
 	        .accepts_ipv6 = status->accepts_ipv6,

@@ -219,7 +219,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 
 	/* Outages are tracked by server_monitor.c instead. */
 	if (postmaster != POSTMASTER_UNREACHABLE && (has_message(transaction) || result->code / 100 != 2)) {
-		failure_streaks_record(&ingress->status.streaks, result, time(NULL));
+		failure_streaks_record(&ingress->status.streaks, facts.envelope, result, time(NULL));
 		ingress->is_status_dirty = true;
 	}
 	apply_verdict(transaction, verdict, reason_as_text(exchange_reason(result)).text);

@@ -130,7 +130,10 @@ static struct finding find_streak(const struct home_facts *facts, unsigned defer
 /* Any sender can provoke deferrals and rejections, so a streak never marks the domain as broken. */
 static struct finding diagnose_streaks(const struct home_facts *facts)
 {
-	return find_streak(facts, STREAK_UNTESTED_THRESHOLD, STREAK_UNTESTED_THRESHOLD);
+	unsigned stuck = failure_streaks_stuck_senders(&facts->report->streaks, facts->now_s);
+	unsigned deferrals = stuck >= STUCK_SENDERS_THRESHOLD ? 1 : STREAK_UNTESTED_THRESHOLD;
+
+	return find_streak(facts, deferrals, STREAK_UNTESTED_THRESHOLD);
 }
 
 /* Tests for a mailbox status (4.2.x), such as "mailbox full". */
@@ -286,8 +289,19 @@ static void warn(struct warning_scan *scan, const struct home_facts *facts, stru
 		finding_set_name(warning_put(scan, finding)->domain, facts->domain);
 }
 
+static void check_retries(struct warning_scan *scan)
+{
+	const struct streaks *streaks = &scan->inputs->ingress->status.streaks;
+	unsigned senders = failure_streaks_stuck_senders(streaks, scan->ctx->now.wall_ms / 1000);
+	struct finding finding = finding_with_reason(FINDING_MTA_DEFERS, &streaks->deferred.reason, senders);
+
+	if (senders >= STUCK_SENDERS_THRESHOLD && scan->settings->domain_count > 0)
+		warning_put(scan, finding_with_detail(finding, "retries"));
+}
+
 void home_warnings_add(struct warning_scan *scan)
 {
+	check_retries(scan);
 	for (unsigned i = 0; i < scan->settings->domain_count; i++) {
 		const struct home_facts facts = {scan->ctx, scan->inputs, &scan->inputs->ingress->status,
 		        scan->settings->domains[i].text, scan->ctx->now.wall_ms / 1000};

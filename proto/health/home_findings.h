@@ -16,6 +16,7 @@ enum {
 	DEFERRAL_WARNING_THRESHOLD = 2,  /* consecutive deferrals */
 	REJECTION_WARNING_THRESHOLD = 4, /* consecutive rejections, which are more common */
 	STREAK_UNTESTED_THRESHOLD = 10,  /* this many deferrals or rejections mark the server untested */
+	STUCK_SENDERS_THRESHOLD = 3,     /* senders whose retries have been deferred for hours */
 	QUEUE_STALLED_S = 10 * 60,       /* a message with no delivery attempt for this long is stuck */
 };
 

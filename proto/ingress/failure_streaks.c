@@ -15,6 +15,7 @@ static void record_accepted(struct streaks *streaks, int64_t now_s)
 	struct message_times *accepted = &streaks->accepted;
 
 	streaks->deferred = streaks->refused = (struct streak){.count = 0};
+	streaks->waiting.count = 0;
 	if (accepted->count == MESSAGE_TIMES_MAX) {
 		accepted->count--;
 		memmove(accepted->times_s, accepted->times_s + 1,
@@ -23,14 +24,86 @@ static void record_accepted(struct streaks *streaks, int64_t now_s)
 	accepted->times_s[accepted->count++] = now_s;
 }
 
-void failure_streaks_record(struct streaks *streaks, const struct exchange_result *result, int64_t now_s)
+/* Adds `bytes` to a hash. A collision merely confuses two senders. */
+static uint32_t hash_add(uint32_t hash, struct bytes bytes)
 {
-	if (result->code / 100 == 2)
+	enum { FNV_PRIME = 16777619 };
+
+	for (size_t i = 0; i < bytes.length; i++)
+		hash = (hash ^ bytes.data[i]) * FNV_PRIME;
+	return hash;
+}
+
+static bool is_abandoned(const struct waiting_message *message, int64_t now_s)
+{
+	return now_s - RETRY_GAP_S > message->last_s;
+}
+
+/* Returns room for another message, or NULL. Spam must not displace a message before its first retry. */
+static struct waiting_message *take_slot(struct waiting_messages *waiting, int64_t now_s)
+{
+	if (waiting->count < WAITING_MESSAGES_MAX)
+		return &waiting->entries[waiting->count++];
+	for (unsigned i = 0; i < waiting->count; i++) {
+		if (now_s - STREAK_GAP_S > waiting->entries[i].last_s)
+			return &waiting->entries[i];
+	}
+	return NULL;
+}
+
+static void record_attempt(
+        struct waiting_messages *waiting, const struct envelope *envelope, bool has_message, int64_t now_s)
+{
+	const struct address *client = &envelope->origin.address;
+	uint32_t sender = hash_add(0, text_bytes(envelope->sender));
+	uint32_t hash = hash_add(sender, text_bytes(envelope->recipient));
+	struct waiting_message *message;
+
+	/* Greylisting at RCPT starts over whenever a large provider retries from another address. */
+	if (!has_message)
+		hash = hash_add(hash, bytes_of(client->bytes, client->length));
+	for (unsigned i = 0; i < waiting->count; i++) {
+		message = &waiting->entries[i];
+		if (message->envelope == hash && !is_abandoned(message, now_s)) {
+			message->last_s = now_s;
+			return;
+		}
+	}
+	message = take_slot(waiting, now_s);
+	if (message != NULL)
+		*message = (struct waiting_message){sender, hash, now_s, now_s};
+}
+
+void failure_streaks_record(struct streaks *streaks, const struct envelope *envelope,
+        const struct exchange_result *result, int64_t now_s)
+{
+	if (result->code / 100 == 2) {
 		record_accepted(streaks, now_s);
-	else if (result->code / 100 != 5)
+	} else if (result->code / 100 != 5) {
 		extend(&streaks->deferred, result, now_s);
-	else if (!result->is_unknown_user)
+		record_attempt(&streaks->waiting, envelope, result->step == STEP_MESSAGE, now_s);
+	} else if (!result->is_unknown_user) {
 		extend(&streaks->refused, result, now_s);
+	}
+}
+
+unsigned failure_streaks_stuck_senders(const struct streaks *streaks, int64_t now_s)
+{
+	uint32_t senders[WAITING_MESSAGES_MAX];
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < streaks->waiting.count; i++) {
+		const struct waiting_message *message = &streaks->waiting.entries[i];
+		bool is_counted = false;
+
+		if (message->last_s - message->first_s < RETRY_STUCK_S || is_abandoned(message, now_s))
+			continue;
+		for (unsigned k = 0; k < count; k++)
+			is_counted |= senders[k] == message->sender;
+		if (!is_counted)
+			senders[count++] = message->sender;
+	}
+	return count;
 }
 
 uint64_t streak_count(const struct streak *streak, int64_t now_s)

@@ -60,10 +60,26 @@ static const struct field message_times_fields[] = {
 };
 const struct schema message_times_schema = {SCHEMA(struct message_times, message_times_fields)};
 
+static const struct field waiting_message_fields[] = {
+        FIELD(FIELD_UINT, struct waiting_message, sender, UINT32_MAX),
+        FIELD(FIELD_UINT, struct waiting_message, envelope, UINT32_MAX),
+        FIELD(FIELD_UINT, struct waiting_message, first_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct waiting_message, last_s, INT64_MAX),
+};
+static const struct schema waiting_message_schema = {SCHEMA(struct waiting_message, waiting_message_fields)};
+
+static const struct field waiting_messages_fields[] = {
+        ARRAY_FIELD(struct waiting_messages, entries, count, WAITING_MESSAGES_MAX, &waiting_message_schema),
+};
+static const struct schema waiting_messages_schema = {
+        SCHEMA(struct waiting_messages, waiting_messages_fields)};
+
 static const struct field streaks_fields[] = {
         RECORD_FIELD(struct streaks, deferred, &streak_schema),
         RECORD_FIELD(struct streaks, refused, &streak_schema),
         FIELD(FIELD_RECORD, struct streaks, accepted, 0, .element = &message_times_schema,
+                .is_appended = true),
+        FIELD(FIELD_RECORD, struct streaks, waiting, 0, .element = &waiting_messages_schema,
                 .is_appended = true),
 };
 static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};

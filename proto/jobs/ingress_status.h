@@ -20,6 +20,7 @@ enum {
 	CANARY_ARRIVALS_MAX = 256,
 	PROXY_REFUSALS_MAX = 32,
 	MESSAGE_TIMES_MAX = 32,
+	WAITING_MESSAGES_MAX = 32,
 	PUBLIC_CLIENTS_PER_RELAY = 4, /* several, so that members do not displace external clients */
 	PUBLIC_CLIENTS_MAX = 32,      /* enough for eight relays */
 };
@@ -94,10 +95,20 @@ struct message_times {
 	unsigned count;
 };
 
+/* A sample of the messages that the server has deferred, for recognizing their retries. */
+struct waiting_messages {
+	struct waiting_message {
+		uint32_t sender, envelope; /* hashes */
+		int64_t first_s, last_s;   /* Unix time of the first and latest attempts */
+	} entries[WAITING_MESSAGES_MAX];
+	unsigned count;
+};
+
 /* The server's failures since it last accepted a message (proto/ingress/failure_streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
 	struct message_times accepted;
+	struct waiting_messages waiting;
 };
 
 /* When the server last denied relaying through each port proxy (proto/upstream/open_relay.h). */

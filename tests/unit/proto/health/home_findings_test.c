@@ -24,7 +24,8 @@ static void expect(const char *code, enum evidence_state state)
 
 static void answer_message(struct exchange_result result)
 {
-	failure_streaks_record(&luz->ingress.report.streaks, &result, cluster.now.wall_ms / 1000);
+	failure_streaks_record(&luz->ingress.report.streaks, &(struct envelope){.size = 0}, &result,
+	        cluster.now.wall_ms / 1000);
 }
 
 static void set_queue(enum deferral deferral, const char *reason)
@@ -52,6 +53,42 @@ static void reports_repeated_deferrals_until_message_is_accepted(void **state)
 	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
 	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
 	expect("ok", EVIDENCE_VERIFIED);
+}
+
+static void warns_only_if_several_senders_retry_in_vain_for_hours(void **state)
+{
+	static const struct {
+		unsigned senders, hours;
+		bool changes_sender, changes_client, is_after_data, warns;
+	} cases[] = {
+	        {3, 2, .warns = true},
+	        {3, 2, .changes_client = true, .is_after_data = true, .warns = true},
+	        {3, 1, .warns = false},         /* slow greylisting */
+	        {3, 9, .changes_client = true}, /* greylisting of large providers */
+	        {9, 9, .changes_sender = true}, /* spam, which is never retried */
+	        {2, 9, .warns = false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		const struct exchange_result deferred = {
+		        .step = cases[i].is_after_data ? STEP_MESSAGE : STEP_RCPT, .code = 451};
+
+		answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
+		for (unsigned attempt = 0; attempt < (cases[i].hours + 1) * cases[i].senders; attempt++) {
+			int64_t hours_ago = cases[i].hours - attempt / cases[i].senders;
+			struct envelope envelope = {.origin.address.length = ADDRESS_V4_BYTES};
+
+			envelope.sender[0] =
+			        (char)('!' +
+			                (cases[i].changes_sender ? attempt : attempt % cases[i].senders));
+			envelope.origin.address.bytes[2] = (uint8_t)(cases[i].changes_client ? attempt : 0);
+			failure_streaks_record(&luz->ingress.report.streaks, &envelope, &deferred,
+			        cluster.now.wall_ms / 1000 - hours_ago * 3600);
+		}
+		cluster_run(5);
+		assert_int_equal(cluster_warning(LUZ, FINDING_MTA_DEFERS) != NULL, cases[i].warns);
+	}
 }
 
 static void overloaded_server_is_not_reported_as_down(void **state)
@@ -249,7 +286,8 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 }
 
-UNIT_MAIN(CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
+UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
+        CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
         CLUSTER_TEST(overloaded_server_is_not_reported_as_down), CLUSTER_TEST(ignores_single_deferred_spam),
         CLUSTER_TEST(spam_streak_is_never_an_outage_and_expires),
         CLUSTER_TEST(ignores_unknown_user_rejections), CLUSTER_TEST(a_message_that_is_never_tried_is_stuck),
