@@ -20,12 +20,22 @@ groups:
       summary: 'meshd on {{ $labels.instance }} is not responding'
       description: 'Mail keeps flowing on the last known routes. On that host, run: meshctl doctor'
   - alert: MeshdDomainBroken
-    expr: meshd_domain_state{state="broken"} == 1
+    expr: meshd_domain_state{state="broken"} == 1 unless ignoring(state) meshd_domain_in_setup == 1
     for: 15m
     labels: {severity: critical}
     annotations:
       summary: 'Mail delivery to {{ $labels.domain }} is failing'
       description: 'On {{ $labels.instance }}, run: meshctl why {{ $labels.domain }}'
+  # Catches the other reasons for CRITICAL in `meshctl status`, such as a relay whose Postfix is down.
+  - alert: MeshdFailing
+    expr: >
+      meshd_state{state="failing"} unless ignoring(domain, state)
+      (meshd_domain_state{state="broken"} == 1 unless ignoring(state) meshd_domain_in_setup == 1)
+    for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $labels.instance }} has a critical problem'
+      description: 'For the fix, run on that host: meshctl status'
   - alert: MeshdDomainUntested
     expr: meshd_domain_state{state="untested"} == 1
     for: 6h
@@ -43,7 +53,7 @@ groups:
   - alert: MeshdNoFriendConnected
     expr: meshd_friends_connected == 0 and meshd_friends > 0
     for: 15m
-    labels: {severity: critical}
+    labels: {severity: warning}
     annotations:
       summary: '{{ $labels.instance }} is not connected to any friend'
       description: 'The VPN may be down. On that host, run: meshctl doctor'

@@ -367,8 +367,10 @@ static bool finish_dnssec(struct core *core, const struct observation *seen, con
 
 static bool prepare_alert(struct core *core, struct bytes subject, struct job_request *request)
 {
+	struct health_inputs inputs = core_health_inputs(core);
+
 	(void)subject;
-	return alerts_prepare(&core->alerts, &core->ctx, &core->path_checks, request);
+	return alerts_prepare(&core->alerts, &core->ctx, &inputs, &core->path_checks, request);
 }
 
 static bool finish_alert(struct core *core, const struct observation *seen, const struct job_result *result)

@@ -32,6 +32,13 @@ const struct settings *core_view_settings(const struct core *core)
 	return core->ctx.settings;
 }
 
+unsigned core_view_alert_subjects(const struct core *core, struct alert_subject **list)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	return alert_subjects_list(&core->ctx, &inputs, &core->path_checks, &core->warnings, list);
+}
+
 struct node_view core_view_node(const struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "proto/core.h"
+#include "proto/health/alert_subject.h"
 #include "proto/health/check_round.h"
 #include "proto/health/dns_records.h"
 #include "proto/health/dnssec_findings.h"
@@ -129,6 +130,9 @@ const struct settings *core_view_settings(const struct core *core);
 
 /* Returns the state of this server. */
 struct node_view core_view_node(const struct core *core);
+
+/* Lists what alerts if it lasts, even if no destination is set; see alert_subjects_list(). */
+unsigned core_view_alert_subjects(const struct core *core, struct alert_subject **list);
 
 /* Describes the holder of `key`, who need not be a member. The view borrows `key`. */
 struct member_view core_view_member(const struct core *core, const uint8_t key[KEY_SIZE]);

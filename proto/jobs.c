@@ -375,7 +375,9 @@ static const struct field alert_request_fields[] = {
         KEYWORD_FIELD(struct alert_request, kind, alert_kind_names),
         FIELD(FIELD_FLAG, struct alert_request, wants_local_copy, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct alert_request, is_offline, 0, .is_appended = true),
-        FIELD(FIELD_FLAG, struct alert_request, may_be_deferred, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct alert_request, is_reminder, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct alert_request, sender_domain, 0, .check = domain_check,
+                .is_optional = true, .is_appended = true),
 };
 static const struct schema alert_request_schema = {
         SCHEMA(struct alert_request, alert_request_fields), .is_valid = has_subject};

@@ -397,11 +397,13 @@ struct alert_request {
 	struct domain_list subjects; /* local domains and warning names; empty only for ALERT_TEST */
 	/*
 	 * ALERT_FIRING: if it can't be sent, mail it to our postmaster and fail with FAILURE_POSTMASTER_ONLY.
+	 * The postmaster also gets a copy if an exit accepts it, since the receiver may still reject it.
 	 * ALERT_RESOLVED: mail it only to our postmaster, and succeed even if that fails.
 	 */
 	bool wants_local_copy;
 	bool is_offline; /* skip the local MTA, in whose queue the recovery notice would overtake the alert */
-	bool may_be_deferred; /* it may get stuck at the exit, so send that copy even if it was mailed */
+	bool is_reminder;                 /* ALERT_FIRING: all subjects were reported before */
+	struct domain_name sender_domain; /* for sending through an exit; "" means our first domain */
 };
 
 /* --- JOB_OUTAGE_NOTICE --- */

@@ -184,6 +184,24 @@ static json_t *finding_object(
 	return object;
 }
 
+static json_t *alert_subjects(const struct core *core)
+{
+	struct alert_subject *subjects;
+	unsigned count = core_view_alert_subjects(core, &subjects);
+	json_t *list = json_array();
+
+	for (unsigned i = 0; i < count; i++) {
+		json_t *object = json_object();
+
+		set_text(object, "cause", subjects[i].cause);
+		set_optional_text(object, "mx_label", subjects[i].member);
+		set_optional_text(object, "domain", subjects[i].domain);
+		append(list, object);
+	}
+	free(subjects);
+	return list;
+}
+
 static json_t *stage_object(const struct node_view *node, enum stage stage, struct evidence evidence)
 {
 	json_t *object = json_object();
@@ -222,6 +240,7 @@ static json_t *local_domain_object(
 
 	set_text(object, "domain", check->domain);
 	set_text(object, "state", evidence_state_name(check->state));
+	set_flag(object, "in_setup", check->step != SETUP_NONE);
 	set(object, "diagnosis", finding_object(core, node, &check->diagnosis));
 	for (enum stage stage = STAGE_MTA; stage < STAGE_NONE; stage++)
 		append(stages, stage_object(node, stage, check->stages[stage]));
@@ -511,6 +530,7 @@ json_t *json_status(const struct instance *instance)
 	add_setup(object, &node);
 	set(object, "domains", domains);
 	set(object, "warnings", warnings);
+	set(object, "alert_subjects", alert_subjects(core));
 	set(object, "pending_tests", pending_tests(node.check_round));
 	if (instance->config_error->code != CONFIG_OK)
 		set(object, "config_error", json_config_error(instance->paths, instance->config_error));

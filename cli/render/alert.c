@@ -46,6 +46,7 @@ static enum origin origin_of(const char *field)
 	        {"pool", ORIGIN_TRUSTED},
 	        {"public_address", ORIGIN_TRUSTED},
 	        {"sponsor", ORIGIN_TRUSTED},
+	        {"standing", ORIGIN_TRUSTED},
 	        {"state", ORIGIN_TRUSTED},
 	        {"vpn", ORIGIN_TRUSTED},
 	        {"vpn_address", ORIGIN_TRUSTED},
@@ -176,10 +177,27 @@ json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *c
 static bool is_critical(const json_t *view, const json_t *finding)
 {
 	const json_t *domain = find_local_domain(view, field_text(finding, "domain"));
+	enum finding_code code = finding_code_named(field_text(finding, "code"));
 
 	if (field_object(domain, "diagnosis") == finding && field_equals(domain, "state", "broken"))
 		return status_exit_status(view) == EXIT_CRITICAL;
-	return finding_type(finding_code_named(field_text(finding, "code")))->severity == SEVERITY_FAILING;
+	return finding_type(code)->severity == SEVERITY_FAILING || finding_has_trait(code, TRAIT_DOMAIN_LOST);
+}
+
+/* Returns the finding for the subject line: critical before others, and new before standing problems. */
+static const json_t *find_lead(const json_t *view, const json_t *findings)
+{
+	const json_t *lead = json_array_get(findings, 0);
+
+	for (size_t i = 1; i < json_array_size(findings); i++) {
+		const json_t *finding = json_array_get(findings, i);
+
+		if (is_critical(view, finding) != is_critical(view, lead))
+			lead = is_critical(view, finding) ? finding : lead;
+		else if (field_integer(finding, "age_s") < field_integer(lead, "age_s"))
+			lead = finding;
+	}
+	return lead;
 }
 
 static void print_subject(FILE *out, const json_t *view, const json_t *finding)
@@ -194,17 +212,22 @@ static void print_subject(FILE *out, const json_t *view, const json_t *finding)
 static void print_findings(FILE *out, const json_t *view)
 {
 	const json_t *findings = json_object_get(view, "findings");
+	const json_t *lead = find_lead(view, findings);
 
-	if (json_array_size(findings) == 0) /* the problem cleared just after the alert fired */
+	if (lead == NULL) { /* the problem cleared just after the alert fired */
 		fprintf(out, _("%s needs attention\n"), field_text(view, "name"));
-	else
-		print_subject(out, view, json_array_get(findings, 0));
+		return;
+	}
+	print_subject(out, view, lead);
+	fputc('\n', out);
+	if (field_equals(view, "kind", "reminder"))
+		fprintf(out, "%s\n\n", _("Daily reminder: this problem has not been fixed."));
+	finding_print(out, view, lead, 0);
 	for (size_t i = 0; i < json_array_size(findings); i++) {
+		if (json_array_get(findings, i) == lead)
+			continue;
 		fputc('\n', out);
-		if (i == 0)
-			finding_print(out, view, json_array_get(findings, i), 0);
-		else
-			finding_print_item(out, view, json_array_get(findings, i));
+		finding_print_item(out, view, json_array_get(findings, i));
 	}
 }
 

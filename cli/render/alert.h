@@ -13,7 +13,7 @@
 
 /*
  * Returns a new view for render_alert(), built from meshd's `status` response (borrowed). `kind` is "firing",
- * "resolved" or "test". Each of the `count` subjects is a local domain or a warning code.
+ * "reminder", "resolved" or "test". Each of the `count` subjects is a local domain or a warning code.
  */
 json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *const *subjects);
 

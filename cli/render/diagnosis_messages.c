@@ -121,6 +121,16 @@ const struct message_template diagnosis_templates[] = {
                 .impact = N_("The mail stays queued at {member}, which will retry."),
         },
         {
+                .code = "mta_defers",
+                .detail = "retries",
+                .text = N_("Your mail server has accepted no mail from your relays for hours, and is still "
+                           "deferring the retries of {count} senders. Greylisting would have let them "
+                           "through by now."),
+                .quote = N_("The last attempt failed with:"),
+                .impact = N_("Relays do not queue mail as long as your server responds. Senders will retry, "
+                             "usually for a few days."),
+        },
+        {
                 .code = "mta_rejects_messages",
                 .headline = N_("your mail server deferred the most recent messages"),
                 .text = N_("Your mail server deferred the last {count} delivery attempts. This is normal if "
@@ -380,8 +390,8 @@ const struct message_template diagnosis_templates[] = {
                              "If {member} has a new address or has never connected, run this and paste their "
                              "current key line:\n"
                              "  meshctl friend add\n"
-                             "{if removable}{if shared_vpn}Another friend could be cutting this link to get "
-                             "more of your mail.\n"
+                             "{if removable}{if shared_vpn}{if suspect}Another friend could be cutting this "
+                             "link to get more of your mail.\n"
                              "{if removable}If {member}'s operator confirms that it is gone for good, run:\n"
                              "{if removable}  meshctl friend deny {handle}"),
         },
@@ -391,21 +401,32 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("Cannot connect to {count} of your relays. Any that are running will queue the "
                            "mail they receive for you."),
                 .remedy = N_(
-                        "{if shared_vpn}On tinc and other shared VPNs, a friend who stays connected could be "
-                        "cutting these links to get more of your mail. Restarting your VPN restores them.\n"
-                        "{if shared_vpn}{if known_vpn}To restart it, run:\n"
-                        "{if shared_vpn}{if known_vpn}  meshctl service restart vpn\n"
-                        "Check that those relays are running. To see which they are, run:\n"
-                        "  meshctl members\n"
-                        "On each of them, run:\n"
+                        "{if suspect}{if failing}A friend whose relay still works could be overloading the "
+                        "others to get more of your mail.\n"
+                        "{if suspect}{if disconnected}{if shared_vpn}On tinc and other shared VPNs, a friend "
+                        "who stays connected could be cutting these links to get more of your mail. "
+                        "Restarting your VPN restores them.\n"
+                        "{if disconnected}{if shared_vpn}{if known_vpn}To restart your VPN, run:\n"
+                        "{if disconnected}{if shared_vpn}{if known_vpn}  meshctl service restart vpn\n"
+                        "{if disconnected}To see which relays are not connected, run:\n"
+                        "{if disconnected}  meshctl members\n"
+                        "Check that those relays are running. On each of them, run:\n"
                         "  {remote}meshctl doctor\n"
-                        "If one has a new address, run this and paste its current key line:\n"
-                        "  meshctl friend add\n"
-                        "{if shared_vpn}If they are healthy but the links keep dropping, block the friend "
-                        "you suspect, then restart the VPN:\n"
-                        "{if shared_vpn}  meshctl block NAME\n"
+                        "{if disconnected}If one has a new address, run this and paste its current key "
+                        "line:\n"
+                        "{if disconnected}  meshctl friend add\n"
+                        "{if suspect}{if disconnected}{if shared_vpn}If they are healthy but the links keep "
+                        "dropping, block the friend you suspect, then restart the VPN:\n"
+                        "{if suspect}{if disconnected}{if shared_vpn}  meshctl block NAME\n"
                         "Keep each relay unless its operator confirms that it is gone, or the remaining ones "
                         "will get all your mail."),
+        },
+        {
+                .code = "relays_not_connected",
+                .detail = "others_remain",
+                .headline = N_("at least half of your relays are unavailable"),
+                .text = N_("{count} of your relays are not connected or are not accepting mail."),
+                .impact = N_("{if working}Your mail now arrives only through {working}."),
         },
         {
                 .code = "relay_not_allowed",
@@ -614,9 +635,11 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "mx_elsewhere",
-                .headline = N_("the MX record for {domain} does not point to your relays yet"),
-                .text = N_("The current record is MX {preference} {host}. Keep it for now, even if that host "
-                           "is unreachable."),
+                .headline = N_("the MX record for {domain} does not point to your relays"),
+                .text = N_(
+                        "The current record is MX {preference} {host}. If it is yours, keep it for now, even "
+                        "if that host is unreachable.\n"
+                        "{if established}If you don't recognize it, someone may have taken over your DNS."),
                 .caveat = dane_caveat,
                 .impact = unused_relays_impact,
                 .remedy = dns_remedy,

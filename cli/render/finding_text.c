@@ -12,6 +12,7 @@
 #include "cli/render/dnssec.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
+#include "cli/render/outage.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
 #include "proto/util/alloc.h"
@@ -177,6 +178,35 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	        json_boolean(has_managed_vpn && !field_flag(view, "is_publishing")));
 }
 
+/* Sets {working} and the conditions that describe our relays, leaving out the one that `finding` is about. */
+static void set_relay_values(json_t *values, const json_t *view, const json_t *finding)
+{
+	const char *subject = field_text(field_object(finding, "member"), "name");
+	json_t *working = json_array(), *relay;
+	long long failing = 0;
+	bool has_suspect = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "relay_paths"), i, relay) {
+		if (field_equals(relay, "standing", "no_session") || field_equals(relay, "name", subject))
+			continue;
+		if (field_equals(relay, "state", "broken")) {
+			failing++;
+			continue;
+		}
+		has_suspect |= !field_flag(relay, "is_self");
+		if (field_flag(relay, "in_dns"))
+			json_array_append(working, relay);
+	}
+	set_text(values, "working", relay_names(working).text);
+	json_object_set_new(values, "if working", json_boolean(json_array_size(working) > 0));
+	json_object_set_new(values, "if suspect", json_boolean(has_suspect));
+	json_object_set_new(values, "if failing", json_boolean(failing > 0));
+	json_object_set_new(values, "if disconnected",
+	        json_boolean(failing == 0 || failing < field_integer(finding, "count")));
+	json_decref(working);
+}
+
 /* Returns a new object that maps each placeholder listed in messages.h to its value. */
 static json_t *placeholder_values(
         const json_t *view, const json_t *finding, const struct message_template *template)
@@ -194,6 +224,7 @@ static json_t *placeholder_values(
 		set_text(values, from_finding[i], field_word(finding, from_finding[i]));
 	set_member_values(values, field_object(finding, "member"), template);
 	set_home_value(values, view);
+	set_relay_values(values, view, finding);
 	set_conditions(values, view, finding);
 	set_text(values, "detail",
 	        code_text_get(field_equals(finding, "code", "ns_faulty") ? copy_verdict_texts : details,

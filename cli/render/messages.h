@@ -10,6 +10,7 @@
  *   {key}          that member's full key
  *   {domain} {host} {address} {preference} {count}     fields of the finding
  *   {messages} {recipients} {connections} {days}       {count} with its unit, such as "1 message"
+ *   {working}      the relays that still receive our mail
  *   {queueing}     a sentence about how long the relays will queue our mail
  *   {pool}         the pool zone; {parent} is the zone that delegates it
  *   {detail}       the finding's detail code, in words
@@ -27,6 +28,9 @@
  *
  *   known_vpn      `meshctl service` can start the VPN; external_vpn is the opposite
  *   shared_vpn     a friend may be able to cut our links: any VPN but the managed WireGuard
+ *   suspect        another friend's relay still works, and so could gain from an attack
+ *   failing        a connected relay is broken; disconnected: such relays do not account for {count}
+ *   working        {working} is not empty
  *   wireguard      the managed VPN is WireGuard
  *   established    the initial setup is over
  *   known_mta      the mail server is Postfix or Exim

@@ -6,15 +6,8 @@
 #include "cli/i18n.h"
 #include "cli/render/text.h"
 
-/* A string returned by value. */
-struct name_list {
-	char text[320];
-};
-
-/* Formats the "relays" array in `mail` as "ana, paz and rosa". */
-static struct name_list relay_names(const json_t *mail)
+struct name_list relay_names(const json_t *relays)
 {
-	const json_t *relays = json_object_get(mail, "relays");
 	size_t count = json_array_size(relays);
 	struct name_list names = {""};
 
@@ -40,7 +33,7 @@ struct outage_sentence waiting_sentence(const json_t *view)
 		snprintf(sentence.text, sizeof sentence.text,
 		        ngettext("%lld message is waiting at %s.", "%lld messages are waiting at %s.",
 		                (unsigned long)count),
-		        count, relay_names(waiting).text);
+		        count, relay_names(json_object_get(waiting, "relays")).text);
 	return sentence;
 }
 
@@ -54,7 +47,8 @@ struct outage_sentence backlog_sentence(const json_t *view)
 		snprintf(sentence.text, sizeof sentence.text,
 		        ngettext("%s delivered %lld queued message %s.",
 		                "%s delivered %lld queued messages, most recently %s.", (unsigned long)count),
-		        relay_names(kept).text, count, ago_label(field_integer(kept, "age_s")).text);
+		        relay_names(json_object_get(kept, "relays")).text, count,
+		        ago_label(field_integer(kept, "age_s")).text);
 	return sentence;
 }
 

@@ -26,3 +26,11 @@ struct outage_sentence rescue_sentence(const json_t *view);
 
 /* Prints a blank line, then whichever of the waiting, rescue and backlog sentences apply. */
 void print_outage(FILE *out, const json_t *view);
+
+/* A string returned by value. */
+struct name_list {
+	char text[320];
+};
+
+/* Formats an array of members as "ana, paz and rosa". */
+struct name_list relay_names(const json_t *relays);

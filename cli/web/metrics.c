@@ -76,6 +76,7 @@ static const struct metric {
                 "Age of the newest message in quarantine."},
 
         {DOMAIN, "domain_state", "state", evidence_states, "Whether mail for a local domain is arriving."},
+        {DOMAIN, "domain_in_setup", "in_setup", NULL, "1 if the domain is new and its setup is unfinished."},
         {STAGE, "stage_state", "state", evidence_states,
                 "State of each stage in a local domain's mail path."},
         {STAGE, "stage_evidence_age_seconds", "age_s", NULL, "Time since the stage was last tested."},

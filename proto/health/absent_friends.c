@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/absent_friends.h"
 
-/* Returns true if our last attempt to connect failed, and not because either side refused the other. */
-static bool is_absent(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
+bool friend_is_absent(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
 {
 	const struct dial_target *target = dialer_find(&inputs->peers->dialer, key);
 
@@ -46,7 +45,7 @@ struct finding absent_friend_explain(const struct health_inputs *inputs, struct 
 {
 	struct finding cause;
 
-	if (finding_state(finding.code) != EVIDENCE_BROKEN || !is_absent(inputs, finding.member))
+	if (finding_state(finding.code) != EVIDENCE_BROKEN || !friend_is_absent(inputs, finding.member))
 		return finding;
 	cause = absent_friend_finding(inputs, finding.member);
 	finding_set_name(cause.pool, finding.pool);
@@ -78,7 +77,7 @@ void absent_friend_warnings_add(struct warning_scan *scan)
 		const struct member *friend = scan_friend_at(scan, i);
 		struct finding cause;
 
-		if (friend == NULL || !is_absent(scan->inputs, friend->key))
+		if (friend == NULL || !friend_is_absent(scan->inputs, friend->key))
 			continue;
 		cause = absent_friend_finding(scan->inputs, friend->key);
 		if (is_missed_as_relay(scan, friend) || explains_a_problem(scan, &cause))

@@ -10,6 +10,9 @@
 
 #include "proto/health/scan.h"
 
+/* Returns true if our last attempt to connect failed, and not because either side refused the other. */
+bool friend_is_absent(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE]);
+
 /* Returns FINDING_RELAY_NOT_CONNECTED for this friend. */
 struct finding absent_friend_finding(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE]);
 

@@ -10,10 +10,16 @@
 #include "proto/util/sorted.h"
 
 static const struct field record_fields[] = {
-        FIELD(FIELD_STRING, struct alert, subject, 0),
+        FIELD(FIELD_STRING, struct alert, id, 0),
         FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
         FIELD(FIELD_FLAG, struct alert, is_raised, 0),
         FIELD(FIELD_FLAG, struct alert, has_local_copy, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct alert, subject.cause, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct alert, subject.detail, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct alert, subject.member, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct alert, subject.domain, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct alert, subject.is_outage, 0, .is_appended = true),
+        FIELD(FIELD_UINT, struct alert, sent_s, INT64_MAX, .is_appended = true),
 };
 static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
 
@@ -31,23 +37,47 @@ void alerts_fini(struct alerts *alerts)
 	*alerts = (struct alerts){0};
 }
 
-static struct alert *get_or_insert(struct alerts *alerts, const char *subject)
+static struct alert *get_or_insert(struct alerts *alerts, const char *id)
 {
 	size_t size = sizeof *alerts->list;
-	struct alert *alert = sorted_find(alerts->list, alerts->count, size, subject, by_name);
-	unsigned index = sorted_lower_bound(alerts->list, alerts->count, size, subject, by_name);
+	struct alert *alert = sorted_find(alerts->list, alerts->count, size, id, by_name);
+	unsigned index = sorted_lower_bound(alerts->list, alerts->count, size, id, by_name);
 
 	if (alert == NULL) {
 		alert = array_insert(&alerts->list, &alerts->count, index, size);
-		snprintf(alert->subject, sizeof alert->subject, "%s", subject);
+		snprintf(alert->id, sizeof alert->id, "%s", id);
 	}
 	return alert;
 }
 
-/* Returns the subject without its member: a domain, or the name of a finding. */
-static struct domain_name name_of(const struct alert *alert)
+/* Returns the name that the operator sees in the Subject header and the log. */
+static const char *name_of(const struct alert_subject *subject)
 {
-	return domain_name_of(bytes_of(alert->subject, strcspn(alert->subject, " ")));
+	return subject->is_outage ? subject->domain : subject->cause;
+}
+
+static struct alert *alert_for(struct alerts *alerts, const struct alert_subject *subject)
+{
+	struct alert *alert;
+	char id[sizeof alert->id];
+
+	if (subject->is_outage)
+		snprintf(id, sizeof id, "%s %s/%s %s", subject->domain, subject->cause, subject->detail,
+		        subject->member);
+	else
+		snprintf(id, sizeof id, "%s %s/%s %s", subject->cause, subject->domain, subject->detail,
+		        subject->member);
+	alert = get_or_insert(alerts, id);
+	if (alert->code == FINDING_NONE) {
+		alert->subject = *subject;
+		alert->code = finding_code_named(subject->cause);
+	}
+	return alert;
+}
+
+static bool have_same_name(const struct alert *a, const struct alert *b)
+{
+	return strcmp(name_of(&a->subject), name_of(&b->subject)) == 0;
 }
 
 static bool was_reported(const struct alert *alert)
@@ -57,20 +87,45 @@ static bool was_reported(const struct alert *alert)
 
 static bool is_about_member(const struct alert *alert, const uint8_t member[KEY_SIZE])
 {
-	return strstr(alert->subject, key16_text(member).text) != NULL;
+	return strcmp(alert->subject.member, key16_text(member).text) == 0;
+}
+
+static uint64_t now_s(const struct context *ctx)
+{
+	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
+}
+
+/* Parses the ID of a legacy alert: "DOMAIN", "CAUSE" or "CAUSE KEY16". */
+static struct alert_subject parse_legacy_id(const char *id)
+{
+	struct alert_subject subject = {.is_outage = strchr(id, '.') != NULL};
+	int length = (int)strcspn(id, " ");
+
+	if (subject.is_outage)
+		finding_set_name(subject.domain, id);
+	else
+		snprintf(subject.cause, sizeof subject.cause, "%.*s", length, id);
+	if (id[length] != '\0')
+		snprintf(subject.member, sizeof subject.member, "%.*s", KEY_POOL_LENGTH, id + length + 1);
+	return subject;
 }
 
 void alerts_restore(struct alerts *alerts, struct bytes value)
 {
 	struct alert record = {.since_s = 0};
 
-	if (persist_decode(value, &record_schema, &record))
-		*get_or_insert(alerts, record.subject) = record;
+	if (!persist_decode(value, &record_schema, &record))
+		return;
+	record.is_legacy = record.subject.cause[0] == '\0';
+	if (record.is_legacy)
+		record.subject = parse_legacy_id(record.id);
+	record.code = finding_code_named(record.subject.cause);
+	*get_or_insert(alerts, record.id) = record;
 }
 
 static void persist(struct context *ctx, const struct alert *alert)
 {
-	persist_put(ctx, PERSIST_ALERT, text_bytes(alert->subject), &record_schema, alert);
+	persist_put(ctx, PERSIST_ALERT, text_bytes(alert->id), &record_schema, alert);
 }
 
 /* Removes the alerts whose `since_s` was set to 0. */
@@ -82,7 +137,7 @@ static void drop_ended(struct alerts *alerts, struct context *ctx)
 		if (alerts->list[i].since_s != 0)
 			alerts->list[count++] = alerts->list[i];
 		else
-			persist_delete(ctx, PERSIST_ALERT, text_bytes(alerts->list[i].subject));
+			persist_delete(ctx, PERSIST_ALERT, text_bytes(alerts->list[i].id));
 	}
 	alerts->count = count;
 }
@@ -124,10 +179,19 @@ static bool is_test_due(const struct alerts *alerts, const struct context *ctx)
 
 /* --- Failing subjects --- */
 
-static void note_failing(struct alerts *alerts, struct context *ctx, const char *subject)
+/* Returns true for an outage of a domain that the operator does not yet know to be broken. */
+static bool is_first_outage(const struct alerts *alerts, const struct alert *alert)
 {
-	struct alert *alert = get_or_insert(alerts, subject);
-	uint64_t now_s = (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
+	for (unsigned i = 0; i < alerts->count; i++) {
+		if (was_reported(&alerts->list[i]) && have_same_name(&alerts->list[i], alert))
+			return false;
+	}
+	return alert->subject.is_outage;
+}
+
+static void note_failing(struct alerts *alerts, struct context *ctx, const struct alert_subject *subject)
+{
+	struct alert *alert = alert_for(alerts, subject);
 	int64_t unseen_ms = ctx->now.mono_ms - max_ms(alert->failing_ms, ctx->started_ms);
 
 	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
@@ -137,47 +201,70 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const char 
 		alert->is_raised = alert->has_local_copy = false;
 	}
 	/* A symptom often outlasts the cause that hid it, so give it time to clear. */
-	if (alert->is_hidden && !alert->is_raised && alert->reveals++ < ALERT_REVEALS_MAX)
+	if (alert->is_hidden && !alert->is_raised && !is_first_outage(alerts, alert) &&
+	        alert->reveals++ < ALERT_REVEALS_MAX)
 		alert->quiet_until_ms = ctx->now.mono_ms + ALERT_REVEALED_MS;
+	if (alert->paused_s != 0 && alert->paused_s <= now_s(ctx) && alert->failing_ms != 0) {
+		alert->since_s += now_s(ctx) - alert->paused_s;
+		alert->has_relapsed = true;
+	}
 	alert->is_failing = true;
+	alert->is_hidden = false;
+	alert->paused_s = 0;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
-	if (alert->since_s == 0 || alert->since_s > now_s) { /* new, or the clock was set back */
-		alert->since_s = now_s;
+	if (alert->sent_s > now_s(ctx)) /* the clock was set back */
+		alert->sent_s = now_s(ctx);
+	if (alert->since_s == 0 || alert->since_s > now_s(ctx)) {
+		alert->since_s = now_s(ctx);
 		persist(ctx, alert);
 	}
 }
 
-/* Lost mail cannot be fixed, but still warrants an alert. */
-static bool is_loss(enum finding_code code)
+static bool has_lasted(const struct alert *alert, const struct context *ctx)
 {
-	return code == FINDING_MAIL_EXPIRED || code == FINDING_QUEUED_MAIL_LOST;
+	return now_s(ctx) >= alert->since_s + ALERT_DELAY_S;
+}
+
+/* Returns true if `legacy` may have been sent for `alert`. A silent relay used to break its domains. */
+static bool is_successor(const struct alert *alert, const struct alert *legacy)
+{
+	if (legacy->subject.is_outage)
+		return have_same_name(alert, legacy) ||
+		       (!alert->subject.is_outage && (alert->code == FINDING_RELAY_NOT_CONNECTED ||
+		                                             alert->code == FINDING_RELAY_FAILS));
+	return have_same_name(alert, legacy) && strcmp(alert->subject.member, legacy->subject.member) == 0;
 }
 
 /*
- * Returns true if a warning should trigger an alert. Observe mode is deliberate, and an alert
- * about failing alerts would not arrive. An unreached relay is only advisory, but if no other member probes
- * it, this is the only sign that its port 25 is closed.
+ * Hands a legacy alert over to the subjects that replace it, so that an upgrade does not repeat it. Waits
+ * until one of them is due, because the first findings after startup are often transient.
  */
-static bool should_alert(const struct finding *warning)
+static void migrate(struct alerts *alerts, struct context *ctx, struct alert *legacy)
 {
-	if (warning->code == FINDING_DOMAIN_UNCLAIMED)
-		return warning->has_member; /* alert only if a relay has mail queued for it */
-	if (warning->code == FINDING_QUEUED_MAIL_LOST)
-		return warning->count > 0;
-	if (is_loss(warning->code) || warning->code == FINDING_RELAY_UNREACHED)
-		return true;
-	return finding_type(warning->code)->severity >= SEVERITY_ACTION &&
-	       warning->code != FINDING_OBSERVE_MODE && warning->code != FINDING_ALERT_NOT_SENT;
+	bool is_settled = false;
+
+	for (unsigned i = 0; i < alerts->count; i++) {
+		const struct alert *alert = &alerts->list[i];
+
+		if (alert->is_failing && is_successor(alert, legacy)) {
+			legacy->is_hidden = true;
+			is_settled |= has_lasted(alert, ctx);
+		}
+	}
+	for (unsigned i = 0; i < alerts->count && is_settled; i++) {
+		struct alert *alert = &alerts->list[i];
+
+		if (alert->is_failing && is_successor(alert, legacy)) {
+			alert->is_raised |= legacy->is_raised;
+			alert->has_local_copy |= legacy->has_local_copy;
+			alert->sent_s = now_s(ctx);
+			persist(ctx, alert);
+			legacy->since_s = 0;
+		}
+	}
 }
 
-static void note_finding(struct alerts *alerts, struct context *ctx, const struct finding *finding)
-{
-	const char *name = finding_type(finding->code)->name;
-	char subject[DOMAIN_LENGTH_MAX + 1];
-
-	snprintf(subject, sizeof subject, "%s %s", name, key16_text(finding->member).text);
-	note_failing(alerts, ctx, finding->has_member ? subject : name);
-}
+/* --- Subjects that are no longer seen --- */
 
 /* Returns true if the domain is waiting for a test result. With split-horizon DNS, none will ever come. */
 static bool is_pending(const struct path_check *check)
@@ -217,49 +304,80 @@ static bool is_relay_silent(
 static bool lacks_evidence(
         const struct alert *alert, const struct context *ctx, const struct health_inputs *inputs)
 {
-	enum finding_code code = finding_code_named(name_of(alert).text);
+	enum finding_code code = alert->code;
 
 	if (code == FINDING_PORT25_UNREACHABLE ||
 	        (code == FINDING_RELAY_UNREACHED && ctx->settings->domain_count == 0 &&
 	                is_about_member(alert, ctx->key)))
 		return ctx->settings->relay && !health_is_reached(ctx, inputs, inputs->members->self);
-	if (code == FINDING_MESSAGES_ON_HOLD || code == FINDING_QUOTA_USED_UP ||
-	        code == FINDING_HOME_UNREACHABLE || code == FINDING_MTA_DEFERS)
+	if (finding_has_trait(code, TRAIT_REPORTED))
 		return is_relay_silent(alert, ctx, inputs);
 	return outbound_lacks_evidence(ctx, inputs, code);
 }
 
-/* Returns true if the problem may still exist, and is just untested or hidden by another finding. */
-static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
-        const struct path_checks *checks, const struct warnings *warnings)
+/* Returns true if an outage may continue under another diagnosis, or has yet to be retested. */
+static bool is_outage_hidden(
+        const struct alerts *alerts, const struct alert *alert, const struct path_checks *checks)
 {
-	const struct path_check *own = path_checks_get(checks, alert->subject);
-	enum finding_code code;
+	const struct path_check *check = path_checks_get(checks, alert->subject.domain);
+	enum stage stage = finding_type(alert->code)->stage;
 
-	if (own != NULL)
-		return alert->is_raised && is_pending(own);
-	code = finding_code_named(name_of(alert).text);
+	if (check == NULL || path_check_is_unused(check))
+		return false;
+	if (check->state != EVIDENCE_BROKEN)
+		return alert->is_raised && is_pending(check);
+	return was_reported(alert) || is_first_outage(alerts, alert) ||
+	       (stage < STAGE_NONE && check->stages[stage].state == EVIDENCE_BROKEN);
+}
+
+/* Returns true if the state of a domain keeps us from retesting the warning behind `alert`. */
+static bool prevents_test(
+        const struct path_check *check, const struct context *ctx, const struct alert *alert)
+{
+	if (check->state == EVIDENCE_BROKEN || (alert->is_raised && is_pending(check)))
+		return !finding_has_trait(alert->code, TRAIT_OUTBOUND) ||
+		       finding_stage(&check->diagnosis) <= STAGE_RELAYS;
+	return alert->code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert);
+}
+
+/* Applies prevents_test() to the warning's domain. If it has none, any one domain can provide the test. */
+static bool is_untestable(
+        const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
+{
+	const struct path_check *own = path_checks_get(checks, alert->subject.domain);
+	bool is_prevented = false;
+
 	for (unsigned i = 0; i < checks->count; i++) {
 		const struct path_check *check = &checks->list[i];
 
-		if (path_check_is_unused(check))
+		if (path_check_is_unused(check) || (own != NULL && check != own))
 			continue;
-		if (check->state == EVIDENCE_BROKEN || (alert->is_raised && is_pending(check)))
-			return true;
-		if (code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert))
-			return true;
+		if (!prevents_test(check, ctx, alert))
+			return false;
+		is_prevented = true;
 	}
-	for (unsigned i = 0; i < warnings->hidden_count; i++) {
-		const struct finding *hidden = &warnings->list[warnings->count + i];
+	return is_prevented;
+}
 
-		if (hidden->code == code && (!hidden->has_member || is_about_member(alert, hidden->member)))
-			return true;
-	}
-	for (unsigned i = 0; i < warnings->count; i++) {
-		const struct finding *cause = &warnings->list[i];
+/* Returns true unless `finding` is about another member or domain. */
+static bool is_related(const struct alert *alert, const struct finding *finding)
+{
+	const char *domain = alert->subject.domain;
 
-		if (finding_code_explains(cause->code, code) &&
-		        (!cause->has_member || is_about_member(alert, cause->member)))
+	if (finding->has_member && !is_about_member(alert, finding->member))
+		return false;
+	return domain[0] == '\0' || finding->domain[0] == '\0' || strcmp(domain, finding->domain) == 0;
+}
+
+/* Returns true if the warning behind `alert` is hidden by its cause, or would be. */
+static bool is_explained(const struct alert *alert, const struct warnings *warnings)
+{
+	for (unsigned i = 0; i < warnings->count + warnings->hidden_count; i++) {
+		const struct finding *finding = &warnings->list[i];
+		bool is_cause = i < warnings->count && finding_code_explains(finding->code, alert->code);
+		bool is_itself = i >= warnings->count && finding->code == alert->code;
+
+		if ((is_cause || is_itself) && is_related(alert, finding))
 			return true;
 	}
 	return false;
@@ -268,59 +386,75 @@ static bool may_be_hidden(const struct alert *alert, const struct context *ctx,
 static void update_from_findings(struct alerts *alerts, struct context *ctx,
         const struct health_inputs *inputs, const struct path_checks *checks, const struct warnings *warnings)
 {
+	struct alert_subject *failing;
+	unsigned count = alert_subjects_list(ctx, inputs, checks, warnings, &failing);
+
 	for (unsigned i = 0; i < alerts->count; i++)
 		alerts->list[i].is_failing = false;
-	for (unsigned i = 0; i < checks->count; i++) {
-		if (path_check_is_unused(&checks->list[i]))
-			continue;
-		if (checks->list[i].state == EVIDENCE_BROKEN)
-			note_failing(alerts, ctx, checks->list[i].domain);
-		else if (should_alert(&checks->list[i].diagnosis))
-			note_finding(alerts, ctx,
-			        warnings_root_cause(warnings, ctx, inputs, &checks->list[i].diagnosis));
-	}
-	for (unsigned i = 0; i < warnings->count; i++) {
-		if (should_alert(&warnings->list[i]))
-			note_finding(
-			        alerts, ctx, warnings_root_cause(warnings, ctx, inputs, &warnings->list[i]));
-	}
+	for (unsigned i = 0; i < count; i++)
+		note_failing(alerts, ctx, &failing[i]);
+	free(failing);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		alert->is_hidden = !alert->is_failing &&
-		                   (may_be_hidden(alert, ctx, checks, warnings) ||
-		                           (was_reported(alert) && lacks_evidence(alert, ctx, inputs)));
+		if (alert->is_failing)
+			continue;
+		if (alert->subject.is_outage)
+			alert->is_hidden = is_outage_hidden(alerts, alert, checks);
+		else
+			alert->is_hidden = is_untestable(alert, ctx, checks) ||
+			                   is_explained(alert, warnings) ||
+			                   (was_reported(alert) && lacks_evidence(alert, ctx, inputs));
+		if (alert->is_legacy)
+			migrate(alerts, ctx, alert);
+		if (alert->is_hidden)
+			alert->paused_s = 0;
+		else if (alert->paused_s == 0)
+			alert->paused_s = now_s(ctx);
 	}
+}
+
+/* Returns true if an unreported problem has been gone for long, compared with how long it lasted. */
+static bool was_transient(const struct alert *alert, const struct context *ctx)
+{
+	int64_t gone_ms = llabs((int64_t)now_s(ctx) - (int64_t)alert->paused_s) * 1000;
+	int64_t lasted_s = (int64_t)alert->paused_s - (int64_t)alert->since_s;
+
+	return gone_ms >= ALERT_PAUSE_MS || (gone_ms >= ALERT_CLEAR_MS && gone_ms / 1000 >= lasted_s / 2);
 }
 
 /* Returns true if the problem behind `alert` has ended. */
 static bool is_resolved(
         const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
-	const struct path_check *check = path_checks_get(checks, alert->subject);
-
 	if (alert->is_failing || alert->is_hidden)
 		return false;
-	/* A verified domain resolves immediately, unless we alerted: then wait for the backlog to arrive. */
-	if (check != NULL && check->state == EVIDENCE_VERIFIED &&
-	        (!alert->is_raised || alert->failing_ms == 0))
-		return true;
-	if (alert->failing_ms == 0)
-		return ctx->now.mono_ms >= ctx->started_ms + ALERT_REDETECT_MS;
-	return ctx->now.mono_ms >= alert->failing_ms + ALERT_CLEAR_MS;
+	if (alert->failing_ms == 0) { /* not seen since startup */
+		const struct path_check *check = path_checks_get(checks, name_of(&alert->subject));
+
+		return (check != NULL && check->state == EVIDENCE_VERIFIED && !alert->is_legacy) ||
+		       ctx->now.mono_ms >= ctx->started_ms + ALERT_REDETECT_MS;
+	}
+	if (!was_reported(alert))
+		return was_transient(alert, ctx);
+	return ctx->now.mono_ms >=
+	       alert->failing_ms + (alert->has_relapsed ? ALERT_PAUSE_MS : ALERT_CLEAR_MS);
 }
 
 /* --- Sending alerts --- */
 
-/* Returns true if the same finding is still present for another member, and so is not resolved. */
-static bool affects_other_member(const struct alerts *alerts, const struct alert *alert)
+/* Returns true if another alert with the same name is still open, and will get the recovery notice. */
+static bool has_open_namesake(const struct alerts *alerts, const struct alert *alert,
+        const struct context *ctx, const struct path_checks *checks)
 {
-	struct domain_name name = name_of(alert);
-
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *other = &alerts->list[i];
 
-		if (other->is_failing && was_reported(other) && strcmp(name_of(other).text, name.text) == 0)
+		/* A notice for the postmaster alone cannot replace one for the operator. */
+		bool has_same_readers = other->is_raised || (other->has_local_copy && !alert->is_raised);
+
+		if (has_same_readers && !other->is_hidden && have_same_name(other, alert) &&
+		        !is_resolved(other, ctx, checks))
 			return true;
 	}
 	return false;
@@ -329,24 +463,30 @@ static bool affects_other_member(const struct alerts *alerts, const struct alert
 /* Returns true if the alert can end without a fix: the mail expires, or an upgrade retires the warning. */
 static bool can_end_unfixed(const struct alert *alert)
 {
-	enum finding_code code = finding_code_named(name_of(alert).text);
+	if (alert->subject.is_outage)
+		return false;
+	return finding_type(alert->code)->severity <= SEVERITY_HINT ||
+	       finding_has_trait(alert->code, TRAIT_ENDS_UNFIXED);
+}
 
-	if (code == FINDING_NONE)
-		return strchr(alert->subject, '.') == NULL; /* not a domain */
-	if (finding_type(code)->severity == SEVERITY_HINT)
-		return true;
-	return is_loss(code) || code == FINDING_MAIL_EXPIRING || code == FINDING_FORMER_FRIEND_AWAY ||
-	       code == FINDING_DOMAIN_UNCLAIMED || code == FINDING_BLOCKED_MAIL_ON_HOLD ||
-	       code == FINDING_FRIEND_LEFT || code == FINDING_OUTBOUND_DELAYED;
+static bool is_critical(const struct alert *alert)
+{
+	return alert->subject.is_outage || finding_type(alert->code)->severity == SEVERITY_FAILING;
+}
+
+static bool needs_reminder(const struct alert *alert, const struct context *ctx)
+{
+	return alert->is_failing && was_reported(alert) && is_critical(alert) &&
+	       now_s(ctx) >= alert->sent_s + ALERT_REMINDER_S;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
 	if (!alert->is_failing)
 		return was_reported(alert) && !can_end_unfixed(alert) && is_resolved(alert, ctx, checks);
-	return !alert->is_raised && ctx->now.mono_ms >= ctx->started_ms + ALERT_START_MS &&
-	       ctx->now.mono_ms >= alert->quiet_until_ms &&
-	       ctx->now.wall_ms / 1000 - (int64_t)alert->since_s >= ALERT_DELAY_S;
+	if (ctx->now.mono_ms < max_ms(ctx->started_ms + ALERT_START_MS, alert->quiet_until_ms))
+		return false;
+	return alert->is_raised ? needs_reminder(alert, ctx) : has_lasted(alert, ctx);
 }
 
 static enum alert_kind kind_of(const struct alert *due)
@@ -360,10 +500,10 @@ static bool is_local_recovery(const struct alert *due)
 	return !due->is_failing && !due->is_raised;
 }
 
-/* The postmaster gets one copy of an undeliverable alert, and later its recovery notice. */
-static bool wants_local_copy(const struct alert *due)
+/* The postmaster gets at most one copy of each alert or reminder, however often it is retried. */
+static bool wants_local_copy(const struct alert *due, const struct context *ctx)
 {
-	return due->is_failing ? !due->has_local_copy : !due->is_raised;
+	return due->is_failing ? !was_reported(due) || needs_reminder(due, ctx) : !due->is_raised;
 }
 
 /* Picks the alert to send next, preferring one that is for the postmaster. Returns NULL if none is due. */
@@ -375,36 +515,90 @@ static const struct alert *next_due(
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *alert = &alerts->list[i];
 
-		if (is_due(alert, ctx, checks) && (next == NULL || wants_local_copy(alert)))
+		if (is_due(alert, ctx, checks) && (next == NULL || wants_local_copy(alert, ctx)))
 			next = alert;
 	}
 	return next;
 }
 
-bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
-        struct job_request *request)
+/* Adds the alerts that are not due yet, but belong in the same message as `due`. */
+static void select_companions(struct alerts *alerts, const struct context *ctx, const struct alert *due)
+{
+	for (unsigned i = 0; i < alerts->count; i++) {
+		struct alert *other = &alerts->list[i];
+
+		if (needs_reminder(due, ctx))
+			other->is_in_request |=
+			        other->is_failing && was_reported(other) && is_critical(other);
+		else if (other->is_failing && !other->is_raised)
+			other->is_in_request |= alert_subjects_share_cause(&due->subject, &other->subject);
+	}
+}
+
+/* Adds the name by which meshctl finds the alert's finding. A domain stands for its current diagnosis. */
+static void add_name(struct domain_list *names, const struct alert *alert, const struct path_checks *checks)
+{
+	const char *name = name_of(&alert->subject);
+	const struct path_check *check = path_checks_get(checks, name);
+
+	if (alert->is_failing && check != NULL && check->diagnosis.code != alert->code)
+		name = alert->subject.cause;
+	for (unsigned i = 0; i < names->count; i++) {
+		if (strcmp(names->names[i], name) == 0)
+			return;
+	}
+	domain_list_add(names, text_bytes(name));
+}
+
+/* Chooses a domain whose mail receivers will accept, preferably the first. Returns "" if there is none. */
+static const char *sender_domain(
+        const struct context *ctx, const struct health_inputs *inputs, const struct path_checks *checks)
+{
+	const char *chosen = "";
+
+	for (unsigned i = 0; i < checks->count && ctx->settings->exit_count > 0; i++) {
+		const struct path_check *check = &checks->list[i];
+
+		if (check->stages[STAGE_DNS].state == EVIDENCE_BROKEN ||
+		        check->stages[STAGE_MX].state == EVIDENCE_BROKEN ||
+		        outbound_spf(ctx, inputs, check->domain).state != EVIDENCE_VERIFIED)
+			continue;
+		if (chosen[0] == '\0' || strcmp(check->domain, ctx->settings->first_domain.text) == 0)
+			chosen = check->domain;
+	}
+	return chosen;
+}
+
+bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, struct job_request *request)
 {
 	struct alert_request *batch = &request->alert;
-	struct domain_name previous = {""};
 	const struct alert *next = next_due(alerts, ctx, checks);
 	bool is_local = next != NULL && is_local_recovery(next);
 
 	batch->kind = alerts->kind_in_request = next != NULL ? kind_of(next) : ALERT_TEST;
+	batch->is_reminder = batch->kind == ALERT_FIRING;
 	batch->is_offline = checks->count > 0 && checks->list[0].diagnosis.code == FINDING_OFFLINE;
+	finding_set_name(batch->sender_domain.text, sender_domain(ctx, inputs, checks));
 	alerts->in_request = is_local ? no_destination : destination_of(ctx->settings);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
-		struct domain_name name = name_of(alert);
 
-		alert->is_in_request = is_due(alert, ctx, checks) && kind_of(alert) == batch->kind &&
-		                       is_local_recovery(alert) == is_local;
+		if (!is_due(alert, ctx, checks) || kind_of(alert) != batch->kind ||
+		        is_local_recovery(alert) != is_local)
+			continue;
+		alert->is_in_request = true;
+		if (alert->is_failing)
+			select_companions(alerts, ctx, alert);
+	}
+	for (unsigned i = 0; i < alerts->count; i++) {
+		const struct alert *alert = &alerts->list[i];
+
 		if (!alert->is_in_request)
 			continue;
-		batch->wants_local_copy |= wants_local_copy(alert);
-		batch->may_be_deferred |= finding_code_named(name.text) == FINDING_OUTBOUND_DELAYED;
-		if (strcmp(name.text, previous.text) != 0)
-			domain_list_add(&batch->subjects, text_bytes(name.text));
-		previous = name;
+		batch->wants_local_copy |= wants_local_copy(alert, ctx);
+		batch->is_reminder &= alert->is_raised;
+		add_name(&batch->subjects, alert, checks);
 	}
 	return batch->subjects.count > 0 || is_test_due(alerts, ctx);
 }
@@ -436,7 +630,7 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 		struct alert *alert = &alerts->list[i];
 		bool ends_silently = !alert->is_in_request && is_resolved(alert, ctx, checks) &&
 		                     (!was_reported(alert) || can_end_unfixed(alert) ||
-		                             affects_other_member(alerts, alert));
+		                             has_open_namesake(alerts, alert, ctx, checks));
 
 		if (!is_wanted || ends_silently)
 			alert->since_s = 0;
@@ -448,10 +642,14 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 
 static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind kind)
 {
+	const char *detail = alert->is_raised && kind == ALERT_FIRING ? "reminder" : NULL;
+
 	alert->is_raised = kind == ALERT_FIRING;
+	alert->sent_s = now_s(ctx);
 	context_event(
 	        ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
-	                     .reason = text_reason(name_of(alert).text)});
+	                     .detail = detail,
+	                     .reason = text_reason(name_of(&alert->subject))});
 	if (alert->is_raised)
 		persist(ctx, alert);
 	else
@@ -461,6 +659,7 @@ static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind ki
 static void on_local_copy(struct alert *alert, struct context *ctx)
 {
 	alert->has_local_copy = true;
+	alert->sent_s = now_s(ctx);
 	persist(ctx, alert);
 }
 

@@ -2,10 +2,10 @@
  *
  * Decides when to alert the operator. Does nothing unless `alert_to` or `alert_command` is set.
  *
- * An alert's subject is either a broken local domain or the code of a warning that needs action. One alert is
- * sent once the subject has been failing for ALERT_DELAY_S, and another when it recovers. Subjects that are
- * due together share a message. Warnings about members are tracked per member, so a relay that has been dead
- * for months does not mask the next failure.
+ * One alert is sent once a subject (alert_subject.h) has been failing for ALERT_DELAY_S, and another when it
+ * recovers. A brief recovery pauses that timer instead of resetting it. Subjects that are due together, or
+ * have the same cause, share a message. A domain recovers only when nothing breaks it any longer, so causes
+ * that alternate alert once each. Critical subjects get a joint reminder every ALERT_REMINDER_S.
  *
  * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime. If the
  * problem ends first, only the postmaster gets the recovery notice.
@@ -24,7 +24,7 @@
  */
 #pragma once
 
-#include "proto/health/warnings.h"
+#include "proto/health/alert_subject.h"
 
 #define PERSIST_ALERT "alert "
 #define PERSIST_ALERT_DESTINATION "alert-destination "
@@ -34,21 +34,30 @@ enum {
 	ALERT_START_MS = 60 * 1000,     /* no alerts this soon after startup, while services come up */
 	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
+	ALERT_PAUSE_MS = 300 * 1000,    /* the same for a problem that comes and goes */
 	ALERT_REVEALED_MS = 300 * 1000, /* time to retest a symptom after its cause has cleared */
 	ALERT_REVEALS_MAX = 3,          /* limits those retests, so that a flapping problem still alerts */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
+	ALERT_REMINDER_S = 86400,
 };
 
 struct alert {
-	char subject[DOMAIN_LENGTH_MAX + 1]; /* "DOMAIN", "FINDING" or "FINDING KEY16" */
-	uint64_t since_s;                    /* when it started failing (Unix time) */
-	bool is_raised;                      /* the operator has been alerted */
-	bool has_local_copy;                 /* sending failed, so the postmaster got a copy */
+	/* The subject as text. The first word is the domain for an outage, and otherwise the cause. */
+	char id[sizeof(struct alert_subject)];
+	struct alert_subject subject;
+	uint64_t since_s;    /* when it started failing, moved forward by any pauses (Unix time) */
+	uint64_t sent_s;     /* when it was last reported (Unix time) */
+	bool is_raised;      /* the operator has been alerted */
+	bool has_local_copy; /* sending failed, so the postmaster got a copy */
 
 	/* Not persisted */
+	enum finding_code code; /* FINDING_NONE if this version does not know the cause */
+	bool is_legacy;         /* saved by 2.1 or earlier, which recorded either the domain or the cause */
 	bool is_failing;        /* the subject was failing in the latest alerts_run() */
 	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
 	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
+	uint64_t paused_s;      /* since when it is neither failing nor hidden (Unix time), or 0 */
+	bool has_relapsed;      /* it has failed again after such a pause */
 	int64_t quiet_until_ms; /* no alert before this time (monotonic) */
 	unsigned reveals;       /* how often it has reappeared after being hidden */
 	bool is_in_request;     /* included in the running JOB_ALERT */
@@ -62,7 +71,7 @@ struct alert_destination {
 
 /* Zero-initialize before use. */
 struct alerts {
-	struct alert *list; /* sorted by subject */
+	struct alert *list; /* sorted by ID */
 	unsigned count;
 	struct alert_destination verified;   /* where the last alert went; empty if sending failed */
 	struct alert_destination in_request; /* destination of the pending job; not persisted */
@@ -86,8 +95,8 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
  * Builds a request with all due alerts of one kind (failure or recovery), or else a test alert. Returns false
  * if nothing is due.
  */
-bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct path_checks *checks,
-        struct job_request *request);
+bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, struct job_request *request);
 
 /* Handles the result of JOB_ALERT. */
 void alerts_on_result(struct alerts *alerts, struct context *ctx, const struct job_result *result);

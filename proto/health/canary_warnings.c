@@ -36,5 +36,7 @@ void canary_warnings_add(struct warning_scan *scan)
 		if (health->evidence.state == EVIDENCE_BROKEN && !health->is_in_dns)
 			warning_put(
 			        scan, relay_health_finding(FINDING_RELAY_WITHDRAWN, key, health->failure));
+		else if (relay_health_diverts_senders(health) && relay_health_any_usable(relays, relay_count))
+			warning_put(scan, relay_health_finding(FINDING_RELAY_FAILS, key, health->failure));
 	}
 }

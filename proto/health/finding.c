@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "proto/util/assert.h"
+#include "proto/wire/canary.h"
 
 /* Identifiers for the `causes` column of findings.def, with the same values as enum finding_code. */
 enum {
 	no_cause,
-#define FINDING(code, name, stage, severity, causes) name,
+#define FINDING(code, name, ...) name,
 #include "proto/health/findings.def"
 #undef FINDING
 	broken_domain
@@ -18,10 +19,13 @@ enum {
 #define CAUSES_NONE no_cause
 #define CAUSES_BY(...) __VA_ARGS__
 
+/* FINDING() appends zeroes, which supply the traits of a row that has none. */
+#define CAUSES_AND_TRAITS(causes, traits, ...) {CAUSES_##causes}, traits
+
 static const struct finding_type types[FINDING_CODES] = {
-        [FINDING_NONE] = {"ok", STAGE_NONE, SEVERITY_INFO, {no_cause}},
-#define FINDING(code, name, stage, severity, causes)                                                         \
-	[FINDING_##code] = {#name, STAGE_##stage, SEVERITY_##severity, {CAUSES_##causes}},
+        [FINDING_NONE] = {"ok", STAGE_NONE, SEVERITY_INFO, {no_cause}, 0},
+#define FINDING(code, name, stage, severity, ...)                                                            \
+	[FINDING_##code] = {#name, STAGE_##stage, SEVERITY_##severity, CAUSES_AND_TRAITS(__VA_ARGS__, 0, 0)},
 #include "proto/health/findings.def"
 #undef FINDING
 };
@@ -30,6 +34,11 @@ const struct finding_type *finding_type(enum finding_code code)
 {
 	INVARIANT(code < FINDING_CODES && types[code].name != NULL);
 	return &types[code];
+}
+
+bool finding_has_trait(enum finding_code code, enum finding_trait trait)
+{
+	return (finding_type(code)->traits & trait) != 0;
 }
 
 enum finding_code finding_code_named(const char *name)
@@ -85,21 +94,16 @@ bool finding_has_detail(const struct finding *finding, const char *detail)
 	return finding->detail != NULL && strcmp(finding->detail, detail) == 0;
 }
 
+bool finding_diverts_senders(const struct finding *finding)
+{
+	return finding_has_detail(finding, canary_outcome_names[CANARY_UNREACHABLE]) ||
+	       finding_has_detail(finding, canary_outcome_names[CANARY_DEFERRED]);
+}
+
 /* Returns true if mail is lost, held or about to expire. */
 static bool is_about_stranded_mail(const struct finding *warning)
 {
-	static const bool codes[FINDING_CODES] = {
-	        [FINDING_BLOCKED_MAIL_ON_HOLD] = true,
-	        [FINDING_FRIEND_MAIL_EXPIRED] = true,
-	        [FINDING_MAIL_EXPIRED] = true,
-	        [FINDING_MAIL_EXPIRING] = true,
-	        [FINDING_MESSAGES_ON_HOLD] = true,
-	        [FINDING_MTA_QUEUE_HELD] = true,
-	        [FINDING_QUEUED_MAIL_LOST] = true,
-	        [FINDING_QUEUE_DELETED] = true,
-	};
-
-	return codes[warning->code] || finding_has_detail(warning, "held");
+	return finding_has_trait(warning->code, TRAIT_STRANDED) || finding_has_detail(warning, "held");
 }
 
 /* Returns true if `warning` rests on evidence, such as a wrong answer, that `cause` does not explain. */
@@ -109,8 +113,9 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	        (cause == FINDING_RELAY_FAILS || cause == FINDING_RELAY_WITHDRAWN ||
 	                cause == FINDING_RELAY_UNREACHABLE))
 		return !finding_has_detail(warning, "probe");
-	if (warning->code == FINDING_OUTBOUND_STUCK && cause == FINDING_EXIT_FAILS)
-		return finding_has_detail(warning, "no_smarthost") || finding_has_detail(warning, "login");
+	if (cause == FINDING_RELAYS_NOT_CONNECTED &&
+	        (warning->code == FINDING_RELAY_FAILS || warning->code == FINDING_RELAY_WITHDRAWN))
+		return !finding_diverts_senders(warning);
 	if (cause == FINDING_SPF_LACKS_EXIT)
 		return is_about_stranded_mail(warning);
 	if (cause != FINDING_RELAY_NOT_CONNECTED)
@@ -130,7 +135,7 @@ bool finding_explains(const struct finding *cause, bool is_diagnosis, const stru
 		return false;
 	if (is_diagnosis && finding_state(cause->code) == EVIDENCE_BROKEN &&
 	        has_cause(warning->code, broken_domain))
-		return true;
+		return !are_different(cause->domain, warning->domain);
 	if (cause->has_member && warning->has_member && memcmp(cause->member, warning->member, KEY_SIZE) != 0)
 		return false;
 	if (are_different(cause->domain, warning->domain) || are_different(cause->pool, warning->pool) ||

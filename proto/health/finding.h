@@ -42,9 +42,20 @@ enum severity {
 	SEVERITY_FAILING, /* like SEVERITY_ACTION, and also makes the overall state HEALTH_FAILING */
 };
 
+enum finding_trait {
+	TRAIT_ALERTS = 1 << 0,       /* sends an alert although it is below SEVERITY_ACTION */
+	TRAIT_QUIET = 1 << 1,        /* sends no alert: it is deliberate, or the alert would not arrive */
+	TRAIT_PER_DETAIL = 1 << 2,   /* a change of `detail` is a new alert */
+	TRAIT_ENDS_UNFIXED = 1 << 3, /* can end without a fix, and so has no recovery notice */
+	TRAIT_STRANDED = 1 << 4,     /* mail is lost, held or about to expire */
+	TRAIT_REPORTED = 1 << 5,     /* rests on the queue reports of `member` */
+	TRAIT_OUTBOUND = 1 << 6,     /* can be tested even while inbound mail fails */
+	TRAIT_DOMAIN_LOST = 1 << 7,  /* DNS does not direct the domain's mail to us */
+};
+
 enum finding_code {
 	FINDING_NONE,
-#define FINDING(code, name, stage, severity, causes) FINDING_##code,
+#define FINDING(code, ...) FINDING_##code,
 #include "proto/health/findings.def"
 #undef FINDING
 	FINDING_CODES
@@ -58,6 +69,7 @@ struct finding_type {
 	enum severity severity;
 	/* findings that explain this one; see finding_code_explains() */
 	unsigned causes[FINDING_CAUSES_MAX];
+	unsigned traits; /* flags from enum finding_trait */
 };
 
 /* Fields that do not apply to `code` are zero. */
@@ -82,6 +94,9 @@ struct finding {
 
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
 const struct finding_type *finding_type(enum finding_code code);
+
+/* Returns true if findings.def gives `code` this trait. */
+bool finding_has_trait(enum finding_code code, enum finding_trait trait);
 
 /* Returns the code with this name, or FINDING_NONE. */
 enum finding_code finding_code_named(const char *name);
@@ -116,6 +131,9 @@ struct finding finding_with_detail(struct finding finding, const char *detail);
 
 /* Returns true if `finding` has this detail. */
 bool finding_has_detail(const struct finding *finding, const char *detail);
+
+/* Returns true if the finding's detail is a canary outcome that makes senders try another relay. */
+bool finding_diverts_senders(const struct finding *finding);
 
 /* Returns FINDING_PENDING for the test named by `detail`. `reason` is copied and may be NULL. */
 struct finding finding_pending(const char *detail, const struct reason *reason);

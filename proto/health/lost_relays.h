@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Counts the relays that we cannot connect to. Losing many at once is a single problem, and may be the only
- * sign that a friend is cutting our links (SPEC 16.5).
+ * Counts the relays that are lost: we cannot connect to them, or they turn senders away. Losing many at once
+ * is a single problem, and may be the only sign that a friend is capturing our mail by cutting links or
+ * overloading the other relays (SPEC 16.5).
  *
  * No state, no effects.
  */
@@ -14,6 +15,7 @@ struct lost_relays {
 	unsigned count;
 	unsigned unknown; /* those of `count` whose cards we lack, as after losing our state */
 	unsigned total;   /* all our relays, lost or not */
+	bool has_usable;  /* some relay still works; otherwise only disconnected relays are counted */
 };
 
 /* Counts the selected relays, and the allowed friends that may be relays. All zero without a local domain. */

@@ -87,6 +87,12 @@ struct exit_health outbound_exit(
 
 /* --- An SPF record --- */
 
+static bool is_failing(const struct context *ctx, const struct exit_target *target)
+{
+	return problem_of(target, task_get(ctx, JOB_EXIT_PROBE, bytes_of(target->key, KEY_SIZE))->value) !=
+	       NULL;
+}
+
 struct spf_health outbound_spf(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain)
 {
@@ -103,9 +109,10 @@ struct spf_health outbound_spf(
 		senders += target->address.length > 0;
 		if (sender == NULL || sender->is_former)
 			continue;
-		if (!sender->is_listed)
-			return (struct spf_health){EVIDENCE_BROKEN, seen->value, target, seen->reason};
-		listed++;
+		if (sender->is_listed)
+			listed++;
+		else if (health.missing_exit == NULL || is_failing(ctx, health.missing_exit))
+			health = (struct spf_health){EVIDENCE_BROKEN, seen->value, target, seen->reason};
 	}
 	if (senders > 0 && listed == senders)
 		health.state = EVIDENCE_VERIFIED;
@@ -147,7 +154,7 @@ bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *
 struct blockage {
 	const char *detail; /* for FINDING_OUTBOUND_STUCK; NULL: nothing is known to be wrong */
 	uint64_t count;
-	const struct reason *reason; /* may be NULL */
+	const struct reason *reason; /* why mail was deferred; NULL if it was not even submitted */
 };
 
 /*
@@ -312,7 +319,9 @@ static void check_server(struct warning_scan *scan)
 	const struct blockage blockage = find_blockage(scan->ctx, scan->inputs);
 	struct finding *finding;
 
-	if (blockage.detail == NULL)
+	/* If every exit fails, mail is bound to wait, and check_exit() reports why. */
+	if (blockage.detail == NULL ||
+	        (blockage.reason != NULL && outbound_lacks_exit(scan->ctx, scan->inputs)))
 		return;
 	finding = warning_add(scan, FINDING_OUTBOUND_STUCK, NULL, blockage.reason);
 	finding->detail = blockage.detail;
@@ -378,6 +387,7 @@ bool outbound_lacks_evidence(
 	const struct smarthost_status *port = port_of(inputs);
 
 	if (code == FINDING_OUTBOUND_STUCK)
-		return port->failed_logins >= FAILURE_THRESHOLD || port->deferrals >= FAILURE_THRESHOLD;
+		return port->failed_logins >= FAILURE_THRESHOLD || port->deferrals >= FAILURE_THRESHOLD ||
+		       outbound_lacks_exit(ctx, inputs);
 	return code == FINDING_OUTBOUND_BOUNCES && port->sent_s <= port->bounces.last_s;
 }

@@ -27,7 +27,7 @@ struct exit_health {
 struct spf_health {
 	enum evidence_state state;
 	const struct spf_result *found;         /* the lookup result, if broken */
-	const struct exit_target *missing_exit; /* first exit missing from the record, if broken */
+	const struct exit_target *missing_exit; /* if broken: an unlisted exit, preferably a working one */
 	const struct reason *reason;            /* why the last lookup failed; else empty */
 };
 

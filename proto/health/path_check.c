@@ -128,6 +128,22 @@ static bool is_own_sole_relay(const struct path *path)
 	return knows_a_friend;
 }
 
+/* Returns true if our only other relay is absent, and the local relay can take the mail. */
+static bool is_covered_by_own_relay(const struct path *path)
+{
+	bool is_own_usable = false, is_other_absent = false;
+
+	for (unsigned i = 0; i < path->serving_count; i++) {
+		const struct relay_health *health = &path->serving[i];
+
+		if (member_is_self(health->relay))
+			is_own_usable = health->is_usable;
+		else
+			is_other_absent = friend_is_absent(path->inputs, health->relay->key);
+	}
+	return path->relay_count == 2 && is_own_usable && is_other_absent;
+}
+
 static bool is_dns_down(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -166,7 +182,7 @@ static struct finding diagnose_relays(const struct path *path)
 		return plain_finding(FINDING_NO_FRIENDS);
 	if (is_offline(path))
 		return plain_finding(FINDING_OFFLINE);
-	if (is_own_sole_relay(path))
+	if (is_own_sole_relay(path) || is_covered_by_own_relay(path))
 		return diagnose_suitability(path);
 	if (!is_connected) {
 		struct finding failed_dial = diagnose_dials(path->ctx->settings, inputs);
@@ -440,15 +456,17 @@ static struct finding diagnose_relay_access(const struct path *path, const struc
  */
 static struct finding diagnose_all_relay_access(const struct path *path)
 {
+	const struct relay_health *bypassed = relay_health_find_bypassed(path->serving, path->serving_count);
 	struct finding diagnosis = plain_finding(FINDING_CANARY_PENDING);
 
 	for (unsigned i = 0; i < path->serving_count; i++) {
 		struct finding finding = diagnose_relay_access(path, &path->serving[i]);
+		bool is_bypassed = &path->serving[i] == bypassed;
 
-		if (finding.code == FINDING_RELAY_WRONG_HOST && path->uses_no_pool &&
+		if (finding.code == FINDING_RELAY_WRONG_HOST && (path->uses_no_pool || is_bypassed) &&
 		        path->serving[i].is_in_dns)
 			return finding;
-		if (finding.code != FINDING_CANARY_PENDING && diagnosis.code != FINDING_NONE)
+		if (!is_bypassed && finding.code != FINDING_CANARY_PENDING && diagnosis.code != FINDING_NONE)
 			diagnosis = finding;
 	}
 	return diagnosis;
@@ -456,7 +474,7 @@ static struct finding diagnose_all_relay_access(const struct path *path)
 
 /*
  * For a domain whose static MX is not set up yet, explains why we cannot suggest a relay address. Friends'
- * relays come first; the local relay is used if none of them is eligible.
+ * relays come first; the local relay is used if none of them is eligible and responds.
  */
 static struct finding diagnose_candidates(const struct path *path)
 {
@@ -477,7 +495,7 @@ static struct finding diagnose_candidates(const struct path *path)
 		                                                          : FINDING_RELAY_UNREACHABLE,
 		        health->relay->key, &probe->reason);
 	}
-	for (unsigned i = 0; i < path->serving_count && diagnosis.code == FINDING_CANARY_PENDING; i++) {
+	for (unsigned i = 0; i < path->serving_count && diagnosis.code != FINDING_RELAY_WRONG_HOST; i++) {
 		if (static_mx_should_list(path->ctx, path->inputs, &path->serving[i]))
 			return relay_health_awaiting_mx();
 	}
@@ -668,6 +686,21 @@ static struct finding diagnose(const struct path *path, struct evidence stages[S
 		diagnosis = obstacle;
 	finding_set_name(diagnosis.domain, path->domain);
 	return diagnosis;
+}
+
+/* Returns the finding for path_check.loss. */
+static struct finding find_loss(const struct path *path, const struct path_check *check)
+{
+	for (enum stage stage = STAGE_DNS; stage <= STAGE_MX && check->had_our_mx; stage++) {
+		if (check->stages[stage].state != EVIDENCE_BROKEN)
+			continue;
+		struct finding finding = stage_checks[stage].diagnose(path);
+
+		finding_set_name(finding.domain, path->domain);
+		if (finding_has_trait(finding.code, TRAIT_DOMAIN_LOST))
+			return finding;
+	}
+	return plain_finding(FINDING_NONE);
 }
 
 static void log_diagnosis(struct context *ctx, const struct finding *diagnosis)
@@ -891,6 +924,8 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 		if (check->is_new && has_worked(&path, check))
 			set_new(check, ctx, false);
 		check->step = find_step(&path, check);
+		check->had_our_mx |= !check->is_new && mx_points_to_us(&path);
+		check->loss = find_loss(&path, check);
 		if (update_mx(check, path.mx))
 			mx_has_changed = true;
 		update_mx_works(check, &path);

@@ -66,6 +66,9 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		        outside_mail_is_recent(ctx, inputs, relay, health->outside_mail_s);
 		if (tested != NULL)
 			apply_canary_score(health, ctx, inputs, tested);
+		health->is_usable = health->is_connected && health->failure == NULL &&
+		                    (health->has_recent_outside_mail ||
+		                            !reachability_shows_unreachable(inputs->reachability, relay));
 		count++;
 	}
 	return count;
@@ -79,6 +82,37 @@ struct finding relay_health_finding(
 	if (failure != NULL)
 		finding.detail = canary_outcome_names[failure->outcome];
 	return finding;
+}
+
+bool relay_health_diverts_senders(const struct relay_health *health)
+{
+	struct finding finding = relay_health_finding(FINDING_RELAY_FAILS, NULL, health->failure);
+
+	return health->evidence.state == EVIDENCE_BROKEN && finding_diverts_senders(&finding);
+}
+
+bool relay_health_any_usable(const struct relay_health *list, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (list[i].is_in_dns && list[i].is_usable)
+			return true;
+	}
+	return false;
+}
+
+const struct relay_health *relay_health_find_bypassed(const struct relay_health *list, unsigned count)
+{
+	const struct relay_health *silent = NULL;
+
+	for (unsigned i = 0; i < count; i++) {
+		if (!list[i].is_in_dns || list[i].evidence.state != EVIDENCE_BROKEN ||
+		        list[i].failure->outcome != CANARY_UNREACHABLE)
+			continue;
+		if (silent != NULL)
+			return NULL;
+		silent = &list[i];
+	}
+	return relay_health_any_usable(list, count) ? silent : NULL;
 }
 
 static const char unsent[] = "unsent";
@@ -99,6 +133,8 @@ enum concern {
 	CONCERN_UNTESTABLE,
 	CONCERN_UNREACHED,
 	CONCERN_PENDING,
+	CONCERN_DISCONNECTED,
+	CONCERN_DIVERTS,
 	CONCERN_BROKEN,
 	CONCERN_BOUNCES
 };
@@ -112,6 +148,8 @@ static enum concern concern_of(const struct relay_health *health)
 		                                                             : CONCERN_UNREACHED;
 	if (health->evidence.state == EVIDENCE_UNTESTED)
 		return health->is_untestable ? CONCERN_UNTESTABLE : CONCERN_PENDING;
+	if (relay_health_diverts_senders(health))
+		return health->is_connected ? CONCERN_DIVERTS : CONCERN_DISCONNECTED;
 	return health->failure->outcome == CANARY_REFUSED ? CONCERN_BOUNCES : CONCERN_BROKEN;
 }
 
@@ -132,10 +170,12 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 	static const enum finding_code codes[] = {
 	        [CONCERN_UNREACHED] = FINDING_RELAY_UNREACHED,
 	        [CONCERN_PENDING] = FINDING_CANARY_PENDING,
+	        [CONCERN_DISCONNECTED] = FINDING_RELAY_FAILS,
+	        [CONCERN_DIVERTS] = FINDING_RELAY_FAILS,
 	        [CONCERN_BROKEN] = FINDING_RELAY_FAILS,
 	        [CONCERN_BOUNCES] = FINDING_RELAY_FAILS,
 	};
-	const struct relay_health *worst = NULL;
+	const struct relay_health *worst = NULL, *bypassed = relay_health_find_bypassed(list, count);
 	bool is_any_in_dns = false, is_any_verified = false;
 	unsigned broken_count = 0;
 	struct finding finding;
@@ -144,7 +184,8 @@ struct finding relay_health_diagnose(const struct relay_health *list, unsigned c
 		is_any_in_dns |= list[i].is_in_dns;
 		is_any_verified |= list[i].evidence.state == EVIDENCE_VERIFIED;
 		broken_count += list[i].evidence.state == EVIDENCE_BROKEN;
-		if (concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
+		if (&list[i] != bypassed &&
+		        concern_of(&list[i]) > (worst != NULL ? concern_of(worst) : CONCERN_NONE))
 			worst = &list[i];
 	}
 	if (worst == NULL)

@@ -17,13 +17,14 @@ struct relay_health {
 	const struct member *relay;
 	struct relay_decision decision; /* our decision, as published in our card */
 	bool is_in_dns;
-	unsigned name_servers;                /* name servers that return its address for our name */
-	bool is_connected;                    /* it is this server, or we have a session with it */
-	bool is_reached;                      /* reached from the Internet by us or a publisher */
-	int64_t outside_mail_s;               /* outside_mail_time_s(), or 0 if `is_reached` */
-	bool has_recent_outside_mail;         /* `outside_mail_s` is recent enough to replace a probe */
-	struct evidence evidence;             /* `at_ms`: when its last canary arrived */
-	bool is_untestable;                   /* no MX points to us, so no canary can pass */
+	unsigned name_servers;        /* name servers that return its address for our name */
+	bool is_connected;            /* it is this server, or we have a session with it */
+	bool is_usable;               /* connected, and neither canaries nor our probes show a failure */
+	bool is_reached;              /* reached from the Internet by us or a publisher */
+	int64_t outside_mail_s;       /* outside_mail_time_s(), or 0 if `is_reached` */
+	bool has_recent_outside_mail; /* `outside_mail_s` is recent enough to replace a probe */
+	struct evidence evidence;     /* `at_ms`: when its last canary arrived */
+	bool is_untestable;           /* no MX points to us, so no canary can pass */
 	const struct canary_failure *failure; /* why it is unverified; NULL if verified or untested */
 	uint64_t messages;                    /* real messages delivered in the last RELAY_COUNT_DAYS */
 	bool has_backlog;                     /* it reports queued mail for us */
@@ -39,6 +40,18 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 struct finding relay_health_finding(
         enum finding_code code, const uint8_t *member, const struct canary_failure *failure);
 
+/* Returns true if the relay is broken in a way that makes senders try another: it is silent or defers. */
+bool relay_health_diverts_senders(const struct relay_health *health);
+
+/* Returns true if a usable relay is in DNS. */
+bool relay_health_any_usable(const struct relay_health *list, unsigned count);
+
+/*
+ * Returns the only silent relay in DNS, provided that senders can use another; otherwise NULL. Such a relay
+ * costs no mail, so it gets a warning (canary_warnings.h) instead of breaking the domain.
+ */
+const struct relay_health *relay_health_find_bypassed(const struct relay_health *list, unsigned count);
+
 /* These create and recognize the finding "no canary can be sent until an MX points to us". */
 struct finding relay_health_awaiting_mx(void);
 bool relay_health_is_awaiting_mx(const struct finding *finding);
@@ -46,6 +59,6 @@ bool relay_health_is_awaiting_mx(const struct finding *finding);
 /*
  * Returns FINDING_NONE if every relay in DNS is verified and was reached by a probe or by real mail.
  * Otherwise returns the most severe of FINDING_RELAY_FAILS, FINDING_CANARY_PENDING, FINDING_RELAY_UNREACHED
- * and relay_health_awaiting_mx().
+ * and relay_health_awaiting_mx(). Ignores a bypassed relay.
  */
 struct finding relay_health_diagnose(const struct relay_health *list, unsigned count);

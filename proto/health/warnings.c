@@ -234,6 +234,17 @@ static void check_domain_dns(struct warning_scan *scan)
 	}
 }
 
+/* A domain has only one diagnosis, which must not conceal that the domain was hijacked or has expired. */
+static void check_lost_domains(struct warning_scan *scan)
+{
+	for (unsigned i = 0; i < scan->checks->count; i++) {
+		const struct path_check *check = &scan->checks->list[i];
+
+		if (check->loss.code != FINDING_NONE && check->loss.code != check->diagnosis.code)
+			warning_put(scan, check->loss);
+	}
+}
+
 /* --- Friends --- */
 
 /*
@@ -525,9 +536,20 @@ static bool has_domain_in_use(const struct path_checks *checks)
 	return false;
 }
 
+static bool are_all_broken(const struct path_checks *checks)
+{
+	for (unsigned i = 0; i < checks->count; i++) {
+		if (checks->list[i].state != EVIDENCE_BROKEN)
+			return false;
+	}
+	return true;
+}
+
 static bool is_explained(const struct warning_scan *scan, const struct finding *warning)
 {
 	bool is_in_use = has_domain_in_use(scan->checks);
+	/* One broken domain among working ones does not explain a problem of the whole server. */
+	bool is_in_scope = warning->domain[0] != '\0' || are_all_broken(scan->checks);
 
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		const struct path_check *check = &scan->checks->list[i];
@@ -535,7 +557,8 @@ static bool is_explained(const struct warning_scan *scan, const struct finding *
 		/* An unused domain sends no alert, so it must not hide the problems of other domains. */
 		if (is_in_use && path_check_is_unused(check) && strcmp(check->domain, warning->domain) != 0)
 			continue;
-		if (finding_explains(&check->diagnosis, true, warning))
+		if (finding_explains(&check->diagnosis, is_in_scope || check->diagnosis.code == warning->code,
+		            warning))
 			return true;
 	}
 	for (unsigned i = 0; i < scan->count; i++) {
@@ -610,6 +633,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_without_domains(&scan);
 	else
 		check_ingress(&scan);
+	check_lost_domains(&scan);
 	check_lost_relays(&scan);
 	check_relay_mta(&scan);
 	check_certificates(&scan);
@@ -678,6 +702,10 @@ const struct finding *warnings_root_cause(const struct warnings *warnings, const
 		if (warning->code == FINDING_PORT25_UNREACHABLE && member_is_self(relay))
 			return warning;
 		if (!is_witnessed && is_about_lost_prober(warning, ctx, inputs))
+			return warning;
+		/* Without a pool, only friends probe our relay. */
+		if (!is_witnessed && member_is_self(relay) && ctx->settings->pool_count == 0 &&
+		        warning->code == FINDING_RELAY_NOT_CONNECTED)
 			return warning;
 	}
 	return finding;

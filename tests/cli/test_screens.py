@@ -325,10 +325,14 @@ def test_local_relay_remedy_does_not_treat_it_as_another_machine(render):
     assert "service restart relay" in screen and "on luz" not in screen.lower()
 
 
+A_WORKING_RELAY = {"relay_paths": [{"name": "eva", "state": "verified"}]}
+
+
 def test_remedy_deletes_something_only_on_proof_of_harm(render):
     def deleting(is_removable):
         answer = {
             **load("status"),
+            **A_WORKING_RELAY,
             "warnings": [{**each, "is_removable": is_removable} for each in load("findings")],
         }
         findings = json.loads(render("--json --explain status", answer))["warnings"]
@@ -449,7 +453,7 @@ def remedy_of(render, code, *options, finding=(), language="en", **status):
         for each in load("findings")
         if each["code"] == code and not {"failure", "is_removable"} & set(each)
     )
-    answer = {**load("status"), **status, "warnings": [{**example, **dict(finding)}]}
+    answer = {**load("status"), **A_WORKING_RELAY, **status, "warnings": [{**example, **dict(finding)}]}
     return json.loads(render(" ".join([*options, "--json --explain status"]), answer, language))["warnings"][
         0
     ]["remedy"]
@@ -473,6 +477,21 @@ def test_remedy_omits_inapplicable_commands(render, language, code, words, works
     assert words in remedy_of(render, code, language=language, **works)
     remedy = remedy_of(render, code, language=language, **is_refused)
     assert words not in remedy and all(remedy.split("\n"))
+
+
+@pytest.mark.parametrize("code", ["relay_not_connected", "relays_not_connected"])
+@pytest.mark.parametrize("is_self", [False, True])
+def test_an_attack_is_mentioned_only_if_another_friend_could_gain(render, code, is_self):
+    relays = [{"name": "other", "state": "verified", "is_self": is_self}]
+    remedy = remedy_of(render, code, finding={"is_removable": True}, relay_paths=relays)
+    assert ("could be cutting" in remedy) != is_self
+
+
+def test_alert_is_headed_by_the_newest_of_similar_problems(render):
+    ages = {"ana": 90000, "rosa": 600}
+    warnings = [{"code": "relay_withdrawn", "member": {"name": name}, "age_s": ages[name]} for name in ages]
+    alert = render("alert firing relay_withdrawn", {**load("status"), "warnings": warnings})
+    assert alert.startswith("WARNING: rosa ")
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

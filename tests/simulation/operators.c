@@ -336,7 +336,8 @@ void operator_on_log(struct world *world, struct node *node, const struct event_
 
 	if (event->code != EVENT_ALERT_RAISED && event->code != EVENT_ALERT_CLEARED)
 		return;
-	node->alert_count++;
+	if (event->detail == NULL) /* not a daily reminder */
+		node->alert_count++;
 	domain = world_find_domain(world, event->reason.text);
 	if (domain == NULL)
 		return;

@@ -39,7 +39,23 @@ tests:
     values: 0x4 1x60
   - series: 'meshd_domain_state{instance="luz", domain="radio.example", state="verified"}'
     values: 1x60
+  - series: 'meshd_state{instance="luz", state="failing"}'
+    values: _x5 1x60
+  - series: 'meshd_domain_state{instance="ana", domain="new.example", state="broken"}'
+    values: 1x60
+  - series: 'meshd_domain_in_setup{instance="ana", domain="new.example"}'
+    values: 1x60
+  - series: 'meshd_state{instance="ana", state="failing"}'
+    values: _x5 1x60
   alert_rule_test:
+  - {alertname: MeshdFailing, eval_time: 19m}
+  - alertname: MeshdFailing
+    eval_time: 21m
+    exp_alerts:
+    - exp_labels: {instance: ana, state: failing, severity: critical}
+      exp_annotations:
+        summary: 'ana has a critical problem'
+        description: 'For the fix, run on that host: meshctl status'
   - {alertname: MeshdDomainBroken, eval_time: 19m}
   - alertname: MeshdDomainBroken
     eval_time: 21m
@@ -94,7 +110,7 @@ tests:
   - alertname: MeshdNoFriendConnected
     eval_time: 21m
     exp_alerts:
-    - exp_labels: {instance: luz, severity: critical}
+    - exp_labels: {instance: luz, severity: warning}
       exp_annotations:
         summary: 'luz is not connected to any friend'
         description: 'The VPN may be down. On that host, run: meshctl doctor'

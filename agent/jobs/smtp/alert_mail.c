@@ -9,7 +9,8 @@
  * it goes to the local MTA. If that first choice fails or the resolver is down, we deliver directly to the
  * recipient's MX. Except through an exit, we use the null sender so that alerts never bounce.
  *
- * An alert that cannot be sent at all goes to the local postmaster.
+ * An alert that cannot be sent at all goes to the local postmaster. So does a copy of one that an exit
+ * accepts, because the receiver will reject it if our domain has expired or its SPF record is wrong.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -49,6 +50,7 @@ struct delivery {
 	uint16_t port;   /* destination port */
 	bool uses_proxy; /* send a PROXY protocol header */
 	bool skips_local_mta;
+	bool went_to_exit;
 	int64_t deadline_ms;
 	struct reason reason; /* why the last attempt failed */
 };
@@ -246,7 +248,9 @@ static void deliver_external(struct delivery *delivery, const struct worker *wor
 {
 	struct reason reason = NO_REASON;
 
-	if (alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - FALLBACK_RESERVE_MS, &reason))
+	delivery->went_to_exit =
+	        alert_transfer_to_exit(worker, by_exit, delivery->deadline_ms - FALLBACK_RESERVE_MS, &reason);
+	if (delivery->went_to_exit)
 		return;
 	delivery->skips_local_mta |= worker->config->settings.exit_count > 0;
 	deliver(delivery, worker->config, strrchr(by_exit->to, '@') + 1, result);
@@ -255,12 +259,14 @@ static void deliver_external(struct delivery *delivery, const struct worker *wor
 }
 
 /* Through an exit, alerts are sent as our postmaster so that they pass SPF and DMARC and bounce to us. */
-static void deliver_alert(struct delivery *delivery, const struct worker *worker, struct job_result *result)
+static void deliver_alert(
+        struct delivery *delivery, const struct worker *worker, const char *domain, struct job_result *result)
 {
-	const char *domain = worker->config->settings.first_domain.text;
 	char postmaster[sizeof "postmaster@" + DOMAIN_LENGTH_MAX];
 	struct alert_message by_exit = delivery->message;
 
+	if (domain[0] == '\0')
+		domain = worker->config->settings.first_domain.text;
 	if (domain[0] != '\0') {
 		snprintf(postmaster, sizeof postmaster, "postmaster@%s", domain);
 		by_exit.from = postmaster;
@@ -352,7 +358,8 @@ static char *format_subject(const struct alert_request *alert, struct bytes head
 static char *get_alert_text(const struct paths *paths, const struct alert_request *alert)
 {
 	enum { SUBJECTS_START = 2 };
-	const char *arguments[MESHCTL_ARGUMENTS_MAX + 1] = {"alert", alert_kind_names[alert->kind]};
+	const char *arguments[MESHCTL_ARGUMENTS_MAX + 1] = {
+	        "alert", alert->is_reminder ? "reminder" : alert_kind_names[alert->kind]};
 
 	for (unsigned i = 0; i < alert->subjects.count && SUBJECTS_START + i < MESHCTL_ARGUMENTS_MAX; i++)
 		arguments[SUBJECTS_START + i] = alert->subjects.names[i];
@@ -380,8 +387,8 @@ static void send_alert(const struct worker *worker, const struct alert_request *
 		result->used_fallback = has_command;
 		compose(&delivery, worker, settings->alert_to, text);
 		delivery.message.subject = text_bytes(subject);
-		deliver_alert(&delivery, worker, result);
-		if (result->error == JOB_OK && wants_copy && alert->may_be_deferred)
+		deliver_alert(&delivery, worker, alert->sender_domain.text, result);
+		if (delivery.went_to_exit && wants_copy)
 			deliver_to_postmaster(worker, subject, text);
 	} else if (!is_sent) {
 		job_result_fail(result, JOB_ERROR_FAILED, delivery.reason);

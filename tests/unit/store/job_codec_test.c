@@ -74,7 +74,7 @@ static const struct sample requests[] = {
                 "{'probe_hosts':[],'key':" KEY ",'routes':[{'domain':'a.test','state':'on-hold'," HOP(
                         "null", "0", "") ",'size_limit':9}]}\n"},
         {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved','wants_local_copy':true,'is_offline':true,"
-                    "'may_be_deferred':false}\n"},
+                    "'is_reminder':false,'sender_domain':''}\n"},
         {JOB_MTA_PROBE, "{}\n"},
 };
 

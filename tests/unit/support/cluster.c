@@ -436,7 +436,7 @@ static bool is_alert_raised(enum node_index node, enum finding_code code)
 	const struct alerts *alerts = &cluster.nodes[node].core->alerts;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
-		if (strstr(alerts->list[i].subject, finding_type(code)->name) != NULL)
+		if (alerts->list[i].code == code && !alerts->list[i].subject.is_outage)
 			return alerts->list[i].is_raised;
 	}
 	return false;

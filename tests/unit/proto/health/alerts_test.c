@@ -26,7 +26,7 @@ static bool prepare(struct core *core, struct bytes subject, struct job_request 
 {
 	(void)core;
 	(void)subject;
-	return alerts_prepare(&alerts, &ctx, &checks, request);
+	return alerts_prepare(&alerts, &ctx, &(struct health_inputs){.members = &members}, &checks, request);
 }
 
 static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
@@ -50,6 +50,7 @@ static int setup(void **state)
 	domains[0] = (struct path_check){.domain = "a.test", .state = EVIDENCE_VERIFIED};
 	domains[1] = (struct path_check){.domain = "b.test", .state = EVIDENCE_VERIFIED};
 	checks = (struct path_checks){.list = domains, .count = 2};
+	warning = plain_finding(FINDING_NONE);
 	warnings = (struct warnings){.list = &warning};
 	stored = (struct effect){.length = 0};
 	local_copies = 0;
@@ -98,10 +99,20 @@ static enum sent take_effects(enum job_error error)
 	return sent;
 }
 
+/* Gives a domain a diagnosis that matches its state, unless the test has done so. */
+static void complete_diagnosis(struct path_check *check)
+{
+	if (finding_state(check->diagnosis.code) != check->state)
+		check->diagnosis.code = check->state == EVIDENCE_BROKEN ? FINDING_MTA_DOWN : FINDING_NONE;
+	memcpy(check->diagnosis.domain, check->domain, sizeof check->domain);
+}
+
 static enum sent run_after(int64_t ms, enum job_error error)
 {
 	ctx.now.mono_ms += ms;
 	ctx.now.wall_ms += ms;
+	for (unsigned i = 0; i < checks.count; i++)
+		complete_diagnosis(&domains[i]);
 	alerts_run(&alerts, &ctx, &(struct health_inputs){.members = &members}, &checks, &warnings);
 	tasks_run(&ctx);
 	return take_effects(error);
@@ -151,6 +162,7 @@ static void ignores_brief_failure_and_untested_domain(void **state)
 	(void)state;
 	break_domain(0);
 	domains[0].state = EVIDENCE_UNTESTED;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
 	assert_int_equal(run_after(2 * DELAY_MS, JOB_OK), NOTHING);
 	break_domain(0);
 }
@@ -344,8 +356,52 @@ static void a_domain_that_stays_broken_does_not_silence_later_failures(void **st
 		warn(FINDING_RENEWAL_OVERDUE);
 		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 		warnings.count = 0;
-		assert_int_equal(run_after(ALERT_HIDDEN_MS, JOB_OK), NOTHING);
+		assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 	}
+}
+
+/* Restores a raised alert in the format of 2.1. */
+static void restore_legacy(const char *id)
+{
+	static const struct field fields[] = {
+	        FIELD(FIELD_STRING, struct alert, id, 0),
+	        FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
+	        FIELD(FIELD_FLAG, struct alert, is_raised, 0),
+	};
+	struct alert record = {.since_s = 1, .is_raised = true};
+	struct buffer writer = {.max = SIZE_MAX};
+
+	memcpy(record.id, id, strlen(id) + 1);
+	schema_write(&writer, &(struct schema){SCHEMA(struct alert, fields)}, &record);
+	alerts_restore(&alerts, buffer_bytes(&writer));
+	buffer_fini(&writer);
+}
+
+static void upgrade_repeats_no_alert_and_silences_no_new_one(void **state)
+{
+	(void)state;
+	restore_legacy("a.test");
+	restore_legacy("spf_lists_former_exit");
+	break_domain(0);
+	strcpy(warning.domain, "b.test");
+	warn(FINDING_SPF_LISTS_FORMER_EXIT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].diagnosis.code = FINDING_MX_ELSEWHERE;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
+}
+
+static void upgrade_does_not_repeat_an_outage_that_is_now_a_warning(void **state)
+{
+	(void)state;
+	restore_legacy("a.test");
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	warn(FINDING_RELAY_NOT_CONNECTED);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	warnings.count = 0;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
 static void upgrade_does_not_resolve_a_retired_warning(void **state)
@@ -354,10 +410,7 @@ static void upgrade_does_not_resolve_a_retired_warning(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < 2; i++) {
-		warn(FINDING_NS_FAULTY);
-		assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
-		restart();
-		memcpy(alerts.list[0].subject, retired[i], strlen(retired[i]) + 1);
+		restore_legacy(retired[i]);
 		assert_int_equal(run_after(ALERT_REDETECT_MS, JOB_OK), NOTHING);
 		assert_int_equal(alerts.count, 0);
 	}
@@ -408,7 +461,6 @@ static void a_recovery_notice_goes_only_where_the_alert_went(void **state)
 	}
 }
 
-#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 static void a_flapping_cause_cannot_postpone_an_alert_forever(void **state)
 {
 	(void)state;
@@ -433,7 +485,95 @@ static void a_domain_in_setup_does_not_hold_back_a_recovery(void **state)
 	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
 }
 
-UNIT_MAIN(TEST(upgrade_does_not_resolve_a_retired_warning), TEST(resolves_outage_even_if_dns_is_untestable),
+/* Lets time pass, and returns the number of alerts. Fails on a recovery notice. */
+static unsigned count_alerts(unsigned minutes)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < 3 * minutes; i++) {
+		enum sent sent = run_after(20000, JOB_OK);
+
+		assert_int_not_equal(sent, RECOVERY);
+		count += sent == ALERT;
+	}
+	return count;
+}
+
+static void alternating_causes_alert_once_each_and_resolve_together(void **state)
+{
+	unsigned count = 0;
+
+	(void)state;
+	break_domain(0);
+	domains[0].stages[STAGE_MTA].state = EVIDENCE_BROKEN;
+	for (unsigned i = 0; i < 40; i++) {
+		domains[0].diagnosis.code = i % 2 == 0 ? FINDING_MTA_DOWN : FINDING_MTA_DEFERS;
+		count += count_alerts(3);
+	}
+	assert_int_equal(count, 2);
+	domains[0].state = EVIDENCE_VERIFIED;
+	assert_int_equal(run_after(0, JOB_OK), NOTHING);
+	assert_int_equal(run_after(ALERT_CLEAR_MS, JOB_OK), RECOVERY);
+	assert_int_equal(count_alerts(60), 0);
+}
+
+static unsigned count_alerts_while_flapping(unsigned down_minutes, unsigned up_minutes)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < 20; i++) {
+		domains[0].state = EVIDENCE_BROKEN;
+		count += count_alerts(down_minutes);
+		domains[0].state = EVIDENCE_VERIFIED;
+		count += count_alerts(up_minutes);
+	}
+	return count;
+}
+
+static void a_server_that_is_mostly_down_alerts_once(void **state)
+{
+	(void)state;
+	assert_int_equal(count_alerts_while_flapping(1, 4), 0);
+	assert_int_equal(count_alerts_while_flapping(9, 2), 1);
+}
+
+static void one_fault_is_one_message_even_if_domains_fail_in_turn(void **state)
+{
+	(void)state;
+	break_domain(1);
+	assert_int_equal(count_alerts(5), 0);
+	break_domain(0);
+	assert_int_equal(count_alerts(60), 1);
+	assert_int_equal(subject_count, 2);
+}
+
+static void reminds_daily_of_critical_problems_only(void **state)
+{
+	(void)state;
+	warn(FINDING_RENEWAL_OVERDUE);
+	assert_int_equal(count_alerts(3 * 24 * 60), 1);
+	break_domain(0);
+	assert_int_equal(count_alerts(12 * 60), 1);
+	restart();
+	break_domain(0);
+	warn(FINDING_OPEN_RELAY);
+	assert_int_equal(count_alerts(12 * 60), 1);
+	for (unsigned day = 0; day < 3; day++) {
+		assert_int_equal(count_alerts(60), 1);
+		assert_int_equal(subject_count, 2);
+		assert_true(was_local);
+		assert_int_equal(count_alerts(23 * 60), 0);
+	}
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+UNIT_MAIN(TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
+        TEST(upgrade_does_not_repeat_an_outage_that_is_now_a_warning),
+        TEST(alternating_causes_alert_once_each_and_resolve_together),
+        TEST(a_server_that_is_mostly_down_alerts_once),
+        TEST(one_fault_is_one_message_even_if_domains_fail_in_turn),
+        TEST(reminds_daily_of_critical_problems_only), TEST(upgrade_does_not_resolve_a_retired_warning),
+        TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
         TEST(lost_mail_alerts_without_recovery_notice),
         TEST(unreached_relay_alerts_once_and_needs_evidence_to_resolve),

@@ -63,6 +63,28 @@ static void ignores_friends_who_were_just_added(void **state)
 	assert_false(is_reported());
 }
 
-UNIT_MAIN(T(takes_two_relays_and_half), CLUSTER_TEST(replaces_the_separate_problems),
-        CLUSTER_TEST(counts_relays_forgotten_with_the_state),
+/* SPEC 16.5 */
+static void counts_failing_relays_while_another_works(void **state)
+{
+	(void)state;
+	cluster.nodes[PAZ].settings.relay = true;
+	cluster_add_friend(LUZ, PAZ);
+	cluster_add_friend(PAZ, LUZ);
+	cluster_start();
+	cluster.nodes[PAZ].is_offline = true;
+	cluster.nodes[ANA].canary_fault = CANARY_DEFERRED;
+	cluster_run(300);
+	assert_diagnosis("relays_not_connected/others_remain luz.test 2");
+	assert_warnings(LUZ, "");
+	cluster.nodes[ANA].canary_fault = CANARY_ACCEPTED;
+	cluster_run(300);
+	assert_diagnosis("relay_fails/accepted ana luz.test accepted by ana");
+	assert_false(is_reported());
+	cluster.nodes[ANA].canary_fault = cluster.nodes[EVA].canary_fault = CANARY_DEFERRED;
+	cluster_run(300);
+	assert_false(is_reported());
+}
+
+UNIT_MAIN(STOPPED_CLUSTER_TEST(counts_failing_relays_while_another_works), T(takes_two_relays_and_half),
+        CLUSTER_TEST(replaces_the_separate_problems), CLUSTER_TEST(counts_relays_forgotten_with_the_state),
         CLUSTER_TEST(ignores_friends_who_were_just_added))

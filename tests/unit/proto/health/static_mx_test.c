@@ -163,7 +163,8 @@ static void fails_while_mx_lists_bouncing_relay(void **state)
 	(void)state;
 	cluster.nodes[EVA].canary_fault = CANARY_UNREACHABLE;
 	cluster_run(300);
-	assert_false(expect("relay_fails")->is_removable);
+	expect("ok");
+	assert_warnings(LUZ, "relay_fails/unreachable eva unreachable by eva");
 	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
 	cluster_run(300);
 	assert_true(expect("relay_fails")->is_removable);

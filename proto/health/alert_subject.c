@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/alert_subject.h"
+
+#include <stdio.h>
+
+#include "proto/util/alloc.h"
+
+static bool should_alert(const struct finding *finding)
+{
+	if (finding->code == FINDING_DOMAIN_UNCLAIMED)
+		return finding->has_member; /* alert only if a relay has mail queued for it */
+	if (finding->code == FINDING_QUEUED_MAIL_LOST && finding->count == 0)
+		return false;
+	if (finding_type(finding->code)->severity < SEVERITY_ACTION)
+		return finding_has_trait(finding->code, TRAIT_ALERTS);
+	return !finding_has_trait(finding->code, TRAIT_QUIET);
+}
+
+static void add(struct alert_subject **list, unsigned *count, const struct finding *finding, bool is_outage)
+{
+	struct alert_subject *subject = array_add(list, count, sizeof *subject);
+
+	*subject = (struct alert_subject){.is_outage = is_outage};
+	snprintf(subject->cause, sizeof subject->cause, "%s", finding_type(finding->code)->name);
+	if (finding->detail != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL))
+		snprintf(subject->detail, sizeof subject->detail, "%s", finding->detail);
+	if (finding->has_member)
+		memcpy(subject->member, key16_text(finding->member).text, KEY_POOL_LENGTH);
+	/* A relay must not be able to raise alerts by inventing domains. */
+	if (finding->code != FINDING_DOMAIN_UNCLAIMED)
+		finding_set_name(subject->domain, finding->domain);
+}
+
+unsigned alert_subjects_list(const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct warnings *warnings, struct alert_subject **list)
+{
+	unsigned count = 0;
+
+	*list = NULL;
+	for (unsigned i = 0; i < checks->count; i++) {
+		const struct path_check *check = &checks->list[i];
+
+		if (should_alert(&check->diagnosis) && !path_check_is_unused(check))
+			add(list, &count, warnings_root_cause(warnings, ctx, inputs, &check->diagnosis),
+			        check->state == EVIDENCE_BROKEN);
+	}
+	for (unsigned i = 0; i < warnings->count; i++) {
+		const struct finding *warning = &warnings->list[i];
+
+		if (should_alert(warning))
+			add(list, &count, warnings_root_cause(warnings, ctx, inputs, warning),
+			        finding_has_trait(warning->code, TRAIT_DOMAIN_LOST));
+	}
+	return count;
+}
+
+bool alert_subjects_share_cause(const struct alert_subject *a, const struct alert_subject *b)
+{
+	return strcmp(a->cause, b->cause) == 0 && strcmp(a->detail, b->detail) == 0 &&
+	       strcmp(a->member, b->member) == 0;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Decides which findings deserve an alert, and what identifies each alert. Two problems that differ in cause,
+ * member or domain are different subjects, so a standing problem never silences a new one.
+ *
+ * No state, no effects. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/health/warnings.h"
+
+enum { ALERT_WORD_SIZE = 48 };
+
+/* Fields that do not apply are "". */
+struct alert_subject {
+	char cause[ALERT_WORD_SIZE]; /* the finding's name, which unlike its code is stable across versions */
+	char detail[ALERT_WORD_SIZE];     /* only with TRAIT_PER_DETAIL */
+	char member[KEY_POOL_LENGTH + 1]; /* KEY16 */
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	bool is_outage; /* it breaks `domain`; a warning that turns into an outage is a new subject */
+};
+
+/* Sets `*list`, which the caller frees, to the failing subjects, and returns their number. Some may repeat.
+ */
+unsigned alert_subjects_list(const struct context *ctx, const struct health_inputs *inputs,
+        const struct path_checks *checks, const struct warnings *warnings, struct alert_subject **list);
+
+/* Returns true if the subjects are the same fault, possibly for different domains. */
+bool alert_subjects_share_cause(const struct alert_subject *a, const struct alert_subject *b);
