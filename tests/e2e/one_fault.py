@@ -12,6 +12,7 @@ import pytest
 
 from tests.support.community import AS_MONITORING_USER, SECONDS, finding_names
 from tests.support.sandbox import wait_until
+from tests.support.world import NET
 
 _RELAY_FAILS = {"relay_fails", "relay_withdrawn"}  # before and after it leaves DNS
 _NOT_CONNECTED = {"relay_not_connected", "relays_not_connected"}
@@ -69,28 +70,24 @@ _BYSTANDERS = {"thief"}  # the stolen server has lost both its MX and its friend
 _SETUP_STEPS = {"no_friends", "no_relay_offered", "mx_elsewhere"}
 
 
-def _is_alerting_note(finding):
-    """Follows should_alert() in proto/health/alerts.c."""
-    if finding["code"] == "domain_unclaimed":
-        return "member" in finding
-    if finding["code"] == "queued_mail_lost":
-        return "count" in finding
-    return finding["code"] in ("mail_expired", "relay_unreached")
-
-
 def problems_in(status):
-    """Returns the findings that are shown as a problem or send an alert, as (code, member, host).
-
-    Each has at most one alert subject. Domains with the same diagnosis share one item and one message.
-    """
+    """Returns what is shown as a problem, as (code, member, host). Domains can share a diagnosis."""
     diagnoses = {
         each["diagnosis"]["code"]: each["diagnosis"] for each in status["domains"] if each["diagnosis"]
     }
     return [
         (each["code"], each.get("member", {}).get("name"), each.get("host"))
         for each in [*diagnoses.values(), *status["warnings"]]
-        if each["needs_action"] or _is_alerting_note(each)
+        if each["needs_action"]
     ]
+
+
+def alerts_in(status):
+    """Returns meshd's alert subjects, as (code, member). Those that differ only in domain share a message."""
+    return {(each["cause"], each.get("mx_label")) for each in status["alert_subjects"]}
+
+
+_STOPPED = {"domains": [], "warnings": [], "alert_subjects": []}
 
 
 class OneFault:
@@ -104,7 +101,10 @@ class OneFault:
         self._ignored = (_SETUP_STEPS - self._faults).union(
             *(further for faults, further, _ in EXCEPTIONS if faults & self._faults)
         )
-        self._earlier = {name: self._problems(name) for name in community.members}
+        self._earlier = {
+            name: wait_until(f"{name} has a status", lambda: self._status(name), SECONDS)
+            for name in community.members
+        }
 
     def on_findings(self, findings):
         """Applies the rule if an expected finding appears for the first time."""
@@ -125,14 +125,23 @@ class OneFault:
             f"{AS_MONITORING_USER} meshctl --json {command} 2>/dev/null", check=False
         )
 
-    def _problems(self, name):
-        status = json.loads(self._meshctl(name, "status") or "{}")
-        return problems_in(status) if "warnings" in status else []  # meshd may be stopped
+    def _status(self, name):
+        output = self._meshctl(name, "status")
+        if '"warnings"' in output:
+            return json.loads(output)
+        state = self._community[name].sh(
+            f"systemctl is-active --quiet meshd@{NET} || echo stopped", check=False
+        )
+        assert "stopped" in state, f"meshd is running on {name}, but meshctl printed {output!r}"
+        return _STOPPED
 
     def _complies(self, name):
-        earlier = self._earlier.get(name, ())
-        new = [each for each in self._problems(name) if each not in earlier and each[0] not in self._ignored]
-        if len(new) > 1 or any(code not in self._causes for code, _, _ in new):
-            self._meshctl(name, "check")  # refreshes stale evidence
-            raise AssertionError(f"one fault, {self._faults}, is shown as {new}")
+        status = self._status(name)
+        for find in (problems_in, alerts_in):
+            earlier = find(self._earlier.get(name, _STOPPED))
+            new = [each for each in find(status) if each not in earlier and each[0] not in self._ignored]
+            if len(new) > 1 or any(code not in self._causes for code, *_ in new):
+                self._meshctl(name, "check")  # refreshes stale evidence
+                raise AssertionError(f"one fault, {self._faults}, but {find.__name__}() has {new}")
+        assert alerts_in(status) or status.get("state") != "failing", "CRITICAL, but nothing will alert"
         return True

@@ -53,6 +53,10 @@ simulator = executable('simulator', 'main.c', 'crypto.c',
 test('simulator-commands',
   executable('command_coverage', 'command_coverage.c', dependencies: [world_dep, cli_dep, cmocka]),
   suite: 'unit', protocol: 'tap', env: unit_env)
+test('simulator-fault-pairs',
+  executable('fault_pairs', 'fault_pairs.c', 'crypto.c', link_with: people,
+    dependencies: [store_dep, cmocka], link_args: simulator_link_args),
+  suite: 'simulation', protocol: 'tap', env: unit_env, timeout: 600)
 
 fresh = find_program('with-fresh-seeds')
 test('simulator-smoke', fresh, args: [simulator, '--seeds', '3', '--days', '0.1', '--partial'],

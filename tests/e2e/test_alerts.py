@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Serious faults must reach a mailbox, even while something else is broken.
+
+luz has no pool. Her relays are vps, ana and rosa, and the first two are also her exits. Her alerts go to a
+server that requires an SPF pass. tests/simulation/fault_pairs.c tries many more pairs of faults.
+"""
+
+import contextlib
+import email
+import email.policy
+import threading
+
+import pytest
+
+from tests.e2e import outbound_setup
+from tests.e2e.clock import Clock
+from tests.e2e.scenario import LUZ
+from tests.e2e.test_outbound import add_vps, join
+from tests.support import smtp
+from tests.support.community import AS_MONITORING_USER, RELAY, SECONDS, UNITS, Community, finding_names
+from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, mailbox_messages
+
+pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+
+RELAYS = ("vps", "ana", "rosa")
+SESSIONS = 4  # at each relay that is overloaded
+
+
+def publish(community, mx=None, senders=("vps", "ana")):
+    host = community.status("luz")["mx_label"]
+    spf = " ".join(f"ip4:{community[name].public}" for name in senders)
+    addresses = "".join(f"{host} A {community[name].public}\n" for name in RELAYS)
+    community.set_zone(LUZ, f'@ MX 10 {mx or host}\n{addresses}@ TXT "v=spf1 {spf} -all"\n')
+    community.registrar.sh("systemctl restart unbound")
+
+
+@pytest.fixture(scope="module")
+def community(build):
+    community = Community(build, vpn="bridge")
+    community.require_spf()
+    join(community, "luz", 21, "--public-address ''")
+    community.add_mailboxes("luz", LUZ, system_users=True)
+    for number, name in enumerate(RELAYS, 22):
+        add_vps(community, name, number)
+    for name in ("vps", "ana"):
+        community.run(name, "meshctl setup exit --yes")
+    for name in ("ana", "rosa"):
+        script = "/usr/local/share/meshd/instance/configure.sh"
+        community[name].sh(f"sed -i '/^default_process_limit/s/=.*/= {SESSIONS}/' {script}")
+        community[name].sh(f"systemctl restart {RELAY}")
+    publish(community)
+    community.run("luz", f"meshctl domain add {LUZ}")
+    community.wait_until_mail_arrives("luz")
+    outbound_setup.set_up(community, "luz")
+    community.clock = Clock(community["luz"], only_wall_clock=True, units=UNITS)
+    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
+    community.wait_until_mail_arrives("luz")
+    return community
+
+
+def operator_mail(community):
+    return community.mail.inbox()
+
+
+def postmaster_mail(community):
+    return [each.text for each in mailbox_messages(community["luz"])]
+
+
+def alerts_in(texts, words=""):
+    """Returns the bodies of the alerts that contain `words`, each on one line."""
+    messages = (email.message_from_string(text, policy=email.policy.default) for text in texts)
+    bodies = (" ".join(each.get_content().split()) for each in messages if "[ALERT" in each["Subject"])
+    return [body for body in bodies if words in body]
+
+
+def wait_for_problems(community, *names):
+    """Waits until luz has exactly these problems."""
+
+    def are_shown():
+        community["luz"].sh(f"{AS_MONITORING_USER} timeout 2 meshctl check", check=False)
+        problems = [finding_names(each) for each in community.findings("luz") if each["needs_action"]]
+        assert len(problems) == len(names) and set(names) <= set().union(*problems), problems
+        return True
+
+    wait_until(f"luz's problems are {names}", are_shown, SECONDS, interval=2)
+
+
+def receive_alert(community, mailbox, words, minutes=11):
+    def arrivals():
+        community.status("luz")  # makes meshd look at the clock
+        return alerts_in(mailbox(community), words)
+
+    community.clock.skip(minutes)
+    (alert,) = wait_until(f"an alert says {words!r}", arrivals, SECONDS, interval=1)
+    return alert
+
+
+@contextlib.contextmanager
+def overloaded(community, *relays):
+    """Makes vps hold every session at these relays. Under load, Postfix would drop idle ones."""
+    is_over = threading.Event()
+    envelope = ("HELO x.example", "MAIL FROM:<>", f"RCPT TO:<postmaster@{LUZ}>", "DATA")
+
+    def upload_slowly(address):
+        while not is_over.wait(0.1):
+            with contextlib.suppress(OSError), smtp.connect(address, machine=community["vps"]) as session:
+                for command in envelope:
+                    session.recv(1024)
+                    session.sendall(f"{command}\r\n".encode())
+                while not is_over.wait(0.5):
+                    session.sendall(b"x" * 998 + b"\r\n")
+
+    for name in relays * SESSIONS:
+        threading.Thread(target=upload_slowly, args=[community[name].public], daemon=True).start()
+    try:
+        yield
+    finally:
+        is_over.set()
+
+
+def test_capture_by_overload_raises_one_alert_that_names_the_remaining_relay(community):
+    """SPEC 16.5"""
+    with overloaded(community, "ana", "rosa"):
+        wait_for_problems(community, "relays_not_connected/others_remain")
+        alert = receive_alert(community, operator_mail, "arrives only through vps.")
+    assert "overloading" in alert and "cutting" not in alert
+    assert alerts_in(operator_mail(community)) == [alert]
+
+
+def test_a_dead_relay_is_a_warning(community):
+    community["ana"].sh(f"systemctl stop {RELAY} {UNITS}")
+    wait_for_problems(community, "relay_not_connected")
+    receive_alert(community, operator_mail, "WARNING: ana is not connected")
+    assert community.status("luz")["headline"].startswith("WARNING")
+
+
+def test_then_the_mail_server_stops(community):
+    community["luz"].sh("systemctl stop postfix")
+    wait_for_problems(community, "relay_not_connected", "mta_down")
+    receive_alert(community, operator_mail, "CRITICAL: your mail server is not responding")
+    community["luz"].sh("systemctl start postfix")
+
+
+def test_then_spf_breaks(community):
+    publish(community, senders=["rosa"])
+    wait_for_problems(community, "relay_not_connected", "spf_lacks_exit")
+    receive_alert(community, postmaster_mail, "SPF")
+    assert not alerts_in(operator_mail(community), "SPF")
+
+
+def test_then_the_mx_is_hijacked(community):
+    publish(community, mx="mail.outside.example.")
+    wait_for_problems(community, "relay_not_connected", "mx_elsewhere")
+    receive_alert(community, operator_mail, "mail.outside.example")
+
+
+def test_then_the_domain_expires_and_stays_expired(community):
+    del community.zones[LUZ]
+    community.set_zone("example", community.zones["example"])
+    community.registrar.sh("systemctl restart nsd unbound")
+    wait_for_problems(community, "relay_not_connected", "domain_unregistered")
+    headline = community.status("luz")["headline"]
+    receive_alert(community, postmaster_mail, headline)
+    assert headline in receive_alert(community, postmaster_mail, "Daily reminder", minutes=24 * 60 + 1)
