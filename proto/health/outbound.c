@@ -250,8 +250,12 @@ static void check_report(
 	int64_t now_s = scan->ctx->now.wall_ms / 1000;
 
 	if (report->policy_count > 0 && now_s - report->policy_oldest_s >= POLICY_WARNING_S) {
-		warning_add(scan, FINDING_OUTBOUND_DELAYED, key, &report->stuck_reason)->count =
-		        report->policy_count;
+		struct finding *finding =
+		        warning_add(scan, FINDING_OUTBOUND_DELAYED, key, &report->stuck_reason);
+
+		finding->count = report->policy_count;
+		/* The exit does not name the senders. A spare domain's SPF record must not hide this. */
+		finding_set_name(finding->domain, scan->settings->first_domain.text);
 	} else if (reports_wrong_names(report)) {
 		warning_add(scan, FINDING_EXIT_NEEDS_ATTENTION, key, NULL)->detail = "names";
 	} else if (report->stuck > 0 && now_s - report->stuck_oldest_s >= STUCK_NOTE_S) {

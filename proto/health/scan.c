@@ -8,6 +8,8 @@ static unsigned limit_of(enum finding_code code)
 	/* The owner needs every relay's count of expired mail, and each absent relay hides its symptoms. */
 	if (code == FINDING_MAIL_EXPIRED || code == FINDING_RELAY_NOT_CONNECTED)
 		return WARNINGS_MAX / 4;
+	if (code == FINDING_SPF_LACKS_EXIT) /* a few neglected domains must not displace the main one */
+		return WARNINGS_MAX / 4;
 	/* Our server deferring mail is one problem, however many relays report it. */
 	return code == FINDING_MTA_DEFERS ? 1 : WARNINGS_PER_CODE_MAX;
 }
