@@ -93,7 +93,9 @@ block_server_replies() {
 	closed=$(closed_mail_ports)
 	blocked=$(ip -6 rule list "$@" | sed -n 's/.* sport \([0-9]*\) .*prohibit.*/\1/p')
 	[ "$blocked" != "$closed" ] || return 0
-	while ip -6 rule del "$@" prohibit 2>/dev/null; do :; done
+	for mail_port in $blocked; do
+		ip -6 rule del "$@" sport "$mail_port" prohibit || :
+	done
 	for mail_port in $closed; do
 		ip -6 rule add "$@" ipproto 6 sport "$mail_port" prohibit protocol kernel || return
 	done
@@ -103,7 +105,7 @@ block_server_replies() {
 # overwriting setup's rules with older ones. Loading comes first, so that it works on a full disk.
 update_firewall() (
 	[ -n "$vpn" ] || exit 0
-	! tunnel_exists || block_server_replies 2>/dev/null || : # the kernel may lack IPv6 policy routing
+	! tunnel_exists || block_server_replies >/dev/null 2>&1 || : # the kernel may lack policy routing
 	! firewall_is_current || exit 0
 	umask 077
 	exec 9>>"$vpn_directory/.firewall.lock"
