@@ -93,6 +93,7 @@ print_smarthost_removal() {
 	if is_yunohost && [ ! -e "$postfix_config_dir/smarthost" ]; then
 		info "To remove it from %s, run:" YunoHost
 		echo "  yunohost settings set email.smtp --args smtp_relay_enabled=0"
+		echo "  yunohost tools regen-conf postfix" # that setting alone regenerates nothing
 	elif grep -qs '^relayhost.*:925' "$postfix_config_dir/main.cf"; then
 		print_postfix_removal
 	elif grep -qs '^dc_smarthost.*:925' "$exim_config_dir/update-exim4.conf.conf"; then

@@ -156,7 +156,13 @@ def yunohost(host):
     host.sh("touch /etc/yunohost/settings; yunohost firewall open 25 -p tcp postfix")
     yield
     host.world.run("ana", "meshctl setup exit")
-    assert "postconf" not in outbound_setup.set_up(host.world, "luz")
+    settings = outbound_setup.set_up(host.world, "luz")
+    assert "postconf" not in settings
+    with host.machine.terminal("meshctl", "undo", "outbound") as terminal:
+        outbound_setup.run_printed_commands(host.machine, terminal.read_until("[y/N]"))
+    assert host.sh("postconf -h relayhost") == "\n"
+    outbound_setup.run_printed_commands(host.machine, settings)  # the operator keeps the exit after all
+    assert host.sh("postconf -h relayhost") == "[127.0.0.25]:925\n"
     host.sh("yunohost firewall open 443 -p tcp app; yunohost tools regen-conf postfix --force")
     assert host.sh("postconf -h relayhost") == "[127.0.0.25]:925\n"
     assert host.is_open("127.0.0.1", 26, host.machine) and "2525" in host.sh("nft list table inet filter")

@@ -47,9 +47,16 @@ regenerate_postfix() {
 	systemctl restart postfix
 }
 
+# change_settings NAME=VALUE&...: like the original, does not apply a change of smtp_relay_enabled alone.
+change_settings() {
+	changes=$(echo "$1" | tr '&' '\n' | grep -vFx -f settings | sed /^smtp_relay_enabled=/d)
+	echo "$1" | tr '&' '\n' >>settings
+	[ -z "$changes" ] || regenerate_postfix
+}
+
 case $* in
 'firewall open '*' -p '???' '?*) echo "$3" >>"$5" && load_firewall ;;
-'settings set email.smtp --args '*) echo "$5" | tr '&' '\n' >>settings && regenerate_postfix ;;
-'tools regen-conf postfix --force') regenerate_postfix ;;
+'settings set email.smtp --args '*) change_settings "$5" ;;
+'tools regen-conf postfix' | 'tools regen-conf postfix --force') regenerate_postfix ;;
 *) echo "yunohost: unknown command: $*" >&2 && exit 2 ;;
 esac

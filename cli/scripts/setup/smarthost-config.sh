@@ -118,6 +118,7 @@ print_yunohost() {
 	has_sasl_plain || echo "  $(install_command libsasl2-modules)"
 	echo "  yunohost settings set email.smtp --args 'smtp_relay_enabled=1&smtp_relay_host=$HOST_ADDRESS&\
 smtp_relay_port=925&smtp_relay_user=mesh&smtp_relay_password=$password'"
+	echo "  yunohost tools regen-conf postfix" # needed if only smtp_relay_enabled changes
 }
 
 # Debian's smarthost transport ignores the DKIM macros, so copy the DKIM options from remote_smtp.
