@@ -218,6 +218,7 @@ const struct command command_table[] = {
 		.summary = N_("revert the changes made by setup"),
 		.details = N_("Keeps any edits you have made since. Without PART, reverts every part and "
 			"stops the VPN that init created."),
+		.options = {{"--yes", NULL, N_("do not prompt")}},
 		.examples = {"undo relay", "undo"},
 	},
 	{

@@ -207,5 +207,5 @@ enum exit_status vpn_stop(const struct cli *cli, const struct config *config)
 {
 	if (!is_managed(cli))
 		return EXIT_OK;
-	return script_run(cli, config, "undo.sh", (const char *const[]){"vpn", NULL});
+	return script_run_with_input(cli, config, "undo.sh", (const char *const[]){"vpn", NULL}, "");
 }

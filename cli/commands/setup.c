@@ -253,23 +253,19 @@ enum exit_status command_setup(struct cli *cli)
 
 /* --- undo and relay-config --- */
 
-static enum exit_status run_with_arguments(
-        const struct cli *cli, const char *script, const char *const *arguments)
+enum exit_status command_undo(struct cli *cli)
 {
+	const char *const *arguments = (const char *const *)cli->argv;
+	const char *input = cli_option(cli, "--yes") != NULL ? "" : NULL; /* it prompts only on a terminal */
 	struct config config;
 	enum exit_status status = EXIT_FAILED;
 
+	if (cli->argc > 0 && !is_part(cli->argv[0]))
+		return fail_part(cli->argv[0]);
 	if (load_config(cli, &config))
-		status = script_run(cli, &config, script, arguments);
+		status = script_run_with_input(cli, &config, "undo.sh", arguments, input);
 	config_fini(&config);
 	return status;
-}
-
-enum exit_status command_undo(struct cli *cli)
-{
-	if (cli->argc > 0 && !is_part(cli->argv[0]) && strcmp(cli->argv[0], "vpn") != 0)
-		return fail_part(cli->argv[0]);
-	return run_with_arguments(cli, "undo.sh", (const char *const *)cli->argv);
 }
 
 static enum exit_status configure_relay(const struct cli *cli, const struct config *config)

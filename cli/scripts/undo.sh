@@ -12,6 +12,14 @@ set -eu
 . "${share:=$(dirname "$0")}/lib.sh"
 export LC_ALL=C
 
+# confirm FORMAT [ARG...]: on a terminal, asks the question and exits unless the answer is yes.
+confirm() {
+	[ -t 0 ] || return 0
+	printf '%s ' "$(info "$@")"
+	read -r answer || answer=''
+	printf '%s\n' "$answer" | grep -qixE ' *(y|yes|s|si|sí) *' || die "Nothing was changed."
+}
+
 # --- The relay ---
 
 # queued_domains: prints the domain of each queued recipient. The relay's own bounces do not count.
@@ -24,14 +32,18 @@ queued_domains() {
 		| select($sender != "MAILER-DAEMON" or $routed == "" or IN($routed | split("\n")[]))'
 }
 
-# stop_relay NET: stops the relay. Restarts it and exits unless its queue is empty. The queue is listed while
-# the relay is stopped, since a live listing could miss a message moving between queues.
-stop_relay() {
+# require_unused_relay NET: exits if the relay belongs to another network or still accepts mail.
+require_unused_relay() {
 	[ "$1" = "${net:-$1}" ] ||
 		die "The relay on this machine belongs to the network %s. To undo that network's setup, run:
 			  meshctl --net %s undo" "$1" "$1"
 	[ "${relay:-no}" = no ] || die "This server is still a relay. First run:
 		  meshctl leave"
+}
+
+# stop_relay NET: stops the relay. Restarts it and exits unless its queue is empty. The queue is listed while
+# the relay is stopped, since a live listing could miss a message moving between queues.
+stop_relay() {
 	set_relay_paths "$1"
 	var=/var/lib/meshd/$1
 	[ -d "$relay_queue" ] || return 0
@@ -113,15 +125,10 @@ END
 	info "In your SPF records, replace the exits with the address that will send your mail."
 }
 
-# confirm_smarthost_removal: explains how to reconfigure the mail server and, on a terminal, asks to continue.
-confirm_smarthost_removal() {
+warn_of_smarthost_removal() {
 	info "This closes port 925. Remove the smarthost from your mail server's settings first,
 		or your outbound mail will stay in its queue and bounce after a few days."
 	print_smarthost_removal
-	[ -t 0 ] || return 0
-	printf '%s ' "$(info "Close the port now? [y/N]")"
-	read -r answer || answer=''
-	case $answer in [yYsS]*) ;; *) die "Nothing was changed." ;; esac
 }
 
 # close_smarthost_port DIRECTORY: removes the password and the `exit` settings. No reload is needed.
@@ -137,7 +144,8 @@ has_smarthost_port() {
 }
 
 undo_smarthost_port() {
-	confirm_smarthost_removal
+	warn_of_smarthost_removal
+	confirm "Close the port now? [y/N]"
 	close_smarthost_port "$etc"
 	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
 	info "%s: restored the previous settings." outbound
@@ -236,22 +244,36 @@ is_selected() {
 	case $newline$parts$newline in *"$newline$1$newline"*) ;; *) return 1 ;; esac
 }
 
+print_plan() {
+	[ -z "$parts" ] || info "This reverts the setup of: %s" \
+		"$(for part in $parts; do part_name "$part"; done | xargs)"
+	[ -n "$vpns" ] || return 0
+	info "This stops the VPN, which disconnects this server from its friends."
+	[ -z "$domains" ] || info "Your relays will be unable to deliver mail for: %s" "$domains"
+}
+
 parts=${1:-$(list_parts)}
 [ "$parts" != publisher ] || parts=dns # see part_name
 vpns=''
 case ${1:-} in '' | vpn) vpns=$(list_managed_vpns) ;; esac
 [ "$parts" != vpn ] || [ -e "$journal_dir/vpn" ] || parts=''
 [ -n "$parts$vpns" ] || info "There is nothing to undo."
-! is_selected smarthost || confirm_smarthost_removal
 
 relay_net=''
 [ ! -e "$journal_dir/relay" ] || relay_net=$(sed -n "s/^instance$tab//p" "$journal_dir/relay")
 if [ -n "$relay_net" ] && is_selected relay; then
-	stop_relay "$relay_net"
+	require_unused_relay "$relay_net"
 elif [ -n "$vpns" ] && [ -n "$relay_net" ] && [ "$relay_net" = "${net:-$relay_net}" ]; then
 	die "The relay needs the VPN to deliver mail. To remove the relay first, run:
 		  meshctl undo relay"
 fi
+! is_selected smarthost || warn_of_smarthost_removal
+# After the package is removed, no mail depends on what is left.
+if [ -t 0 ] && [ -n "${net:-}" ] && [ -n "$parts$vpns" ] && { [ $# = 0 ] || [ -n "$vpns" ]; }; then
+	print_plan
+	confirm "Continue? [y/N]"
+fi
+[ -z "$relay_net" ] || ! is_selected relay || stop_relay "$relay_net"
 for part in $parts; do
 	revert_part "$part"
 done

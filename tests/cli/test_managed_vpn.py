@@ -17,6 +17,7 @@ import pytest
 from tests.cli.server import NET
 from tests.support import sandbox
 from tests.support.control import ControlSocket
+from tests.support.terminal import Terminal
 
 POOL = "mx.libre.example"
 TINC_KEY = "MIIBCgKCAQEA" + "ab/+" * 87
@@ -245,3 +246,25 @@ def test_leave_numbers_the_steps_that_this_machine_still_needs(blank, tinc):
         assert text.endswith(
             f"{last_step} The way back. Mail still needs the VPN, so it stays up until the last step."
         )
+
+
+@pytest.mark.parametrize(
+    "command, answer, stops",
+    [
+        ("undo", "", False),
+        ("undo vpn", "stop", False),
+        ("undo", "y", True),
+        ("undo --yes", None, True),
+        ("leave", None, True),
+    ],
+)
+def test_undo_asks_before_it_stops_the_vpn(build, blank, tinc, command, answer, stops):
+    stopped = blank.prefix / "stopped"
+    stubs = f"id() {{ echo 0; }}; systemctl() {{ touch {stopped}; }}"
+    blank.stub_script("undo.sh", f"{stubs}; . {build.share}/undo.sh\n")
+    argv = [blank.meshctl, "--prefix", blank.prefix, *command.split()]
+    with Terminal(argv, MESHD_SHARE=blank.share) as terminal:
+        if answer is not None:
+            assert "stops the VPN" in terminal.read_until("[y/N]")
+            terminal.type(f"{answer}\n")
+        assert (terminal.wait() == 0) == stopped.exists() == stops
