@@ -10,12 +10,13 @@
 # network has a smarthost password, because a container would otherwise send that password to the gateway.
 set -eu
 TABLE=109
+TCP=6 # ip(8) knows the name only from /etc/protocols, which minimal systems lack
 TARGET4=169.254.25.25/32
 TARGET6=fd42:6d65:7368:ffff::25/128
 
 # rule -4|-6 add|del SOURCE_PORT
 rule() {
-	ip "$1" rule "$2" ipproto tcp sport "$3" dport 954-988 lookup $TABLE protocol kernel
+	ip "$1" rule "$2" ipproto $TCP sport "$3" dport 954-988 lookup $TABLE protocol kernel
 }
 
 # add_rules -4|-6 TARGET SAMPLE_CLIENT
@@ -28,7 +29,7 @@ add_rules() {
 	ip "$1" route replace local default dev lo table $TABLE || return
 	# A container's replies are routed before NAT, while their source port is still 25.
 	for source_port in "$port" 25; do
-		if ! ip "$1" route get "$3" ipproto tcp sport "$source_port" dport 954 2>/dev/null |
+		if ! ip "$1" route get "$3" ipproto $TCP sport "$source_port" dport 954 2>/dev/null |
 			grep -q '^local '; then
 			rule "$1" del "$source_port" 2>/dev/null || :
 			rule "$1" add "$source_port" || return

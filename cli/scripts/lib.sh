@@ -104,6 +104,13 @@ install_command() {
 	fi
 }
 
+# require_tools: exits if a program that the scripts rely on is missing. The Debian package depends on them.
+require_tools() {
+	for tool in jq:jq openssl:openssl ip:iproute2 ss:iproute2 flock:util-linux setpriv:util-linux; do
+		command -v "${tool%:*}" >/dev/null || die "Install these packages first: %s" "${tool#*:}"
+	done
+}
+
 # explain REASON: translates a failure reason from a meshd job into a message for the operator.
 explain() {
 	LC_ALL=${MESHD_LANGUAGE:-${LANG:-C}} meshctl --net "$net" explain -- "$1"

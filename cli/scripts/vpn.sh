@@ -60,6 +60,7 @@ require_tun() {
 }
 
 check_machine() {
+	require_tools
 	require_ipv6
 	check_requirements
 }

@@ -2,6 +2,7 @@
 """How meshctl gets values from the system and meshd, and passes them to scripts and shell completion."""
 
 import json
+import shutil
 
 import pytest
 
@@ -205,3 +206,19 @@ def test_init_derives_a_name_from_the_host_name(blank, key_line_of, host, name):
         "unshare", "--uts", "sh", "-c", 'hostname "$0" && "$@"', host, *init, "-y", key_line_of("ana")
     )
     assert blank.ok("config", "get", "name").strip() == name
+
+
+@pytest.mark.namespaces(seconds=2)
+def test_ingress_rules_work_without_etc_protocols(build):
+    sandbox.minimal_etc()
+    sandbox.run("rm", "-f", "/etc/protocols")
+    sandbox.run("sh", f"{build.share}/ingress-rules.sh", NET, "26")
+    assert sandbox.run(*"ip route get 192.0.2.1 ipproto 6 sport 26 dport 954".split()).stdout[:5] == "local"
+
+
+@pytest.mark.namespaces(seconds=2)
+@pytest.mark.parametrize("program, advice", [("perl", "needs Perl"), ("ss", "packages first: iproute2")])
+def test_setup_names_a_missing_program_before_it_changes_anything(blank, program, advice):
+    sandbox.run("mount", "--bind", "/dev/null", shutil.which(program))
+    output = blank.fails("setup", "exit", "--yes", "--vpn-address=10.66.0.7", "--public-address=9.9.9.9")
+    assert advice in output and not (blank.prefix / "etc").exists()

@@ -10,6 +10,11 @@ SPARE_LOOPBACK_PORT=2527 # for our test messages, if another program is using po
 OUTBOUND_PORT=2587
 FIRST_UNPRIVILEGED_PORT=1024
 
+require_perl() {
+	perl -MIO::Socket::IP -e '' 2>/dev/null || die "The relay needs Perl and its IO::Socket::IP module.
+		Install them, then run this command again."
+}
+
 # can_bind PORT ADDRESS...: fails if Postfix could not bind PORT on every ADDRESS. Like Postfix, it sets
 # SO_REUSEPORT, so the running relay is not a conflict. ss(8) would miss sockets that are bound but not
 # listening.

@@ -325,6 +325,7 @@ set -f
 chosen=$*
 [ -n "$domains" ] || die "Add your domain first:
 	  meshctl domain add DOMAIN"
+require_tools
 find_sending_server
 choose_exits
 set +f

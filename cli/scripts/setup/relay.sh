@@ -432,6 +432,8 @@ report_errors() {
 # --- Main ---
 
 require_preconditions() {
+	require_tools
+	require_perl
 	require_public_address
 	[ -e "$etc/tls.pem" ] || [ -n "${MESHD_NEW_SERVER:-}" ] ||
 		die "%s/tls.pem is missing. To create it, run:
