@@ -108,6 +108,19 @@ void autodetect_name(const struct paths *paths, char *out, size_t size)
 		name_from_host(out, size);
 }
 
+bool autodetect_is_provider_name(const char *name)
+{
+	enum { CHOSEN_DIGITS_MAX = 2, CHOSEN_LENGTH_MAX = 12 }; /* people do choose names such as "relay01" */
+	unsigned digits = 0;
+
+	for (const char *at = name; *at != '\0'; at++) {
+		if (*at >= '0' && *at <= '9')
+			digits++;
+	}
+	return digits > CHOSEN_DIGITS_MAX || (digits > 0 && strlen(name) > CHOSEN_LENGTH_MAX) ||
+	       strcmp(name, "localhost") == 0;
+}
+
 enum match { MATCH_NONE, MATCH_POSSIBLE, MATCH_CERTAIN };
 
 /*
@@ -131,14 +144,14 @@ static enum match match_vpn(const struct ifaddrs *interface, const struct addres
 	return MATCH_NONE;
 }
 
-void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
+bool autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
 {
 	struct ifaddrs *interfaces;
 	enum match best = MATCH_NONE;
 
 	out[0] = '\0';
 	if (getifaddrs(&interfaces) != 0)
-		return;
+		return false;
 	for (const struct ifaddrs *at = interfaces; at != NULL; at = at->ifa_next) {
 		struct address address = local_address_of(at->ifa_addr);
 		enum match found = match_vpn(at, &address, paths->net);
@@ -149,6 +162,7 @@ void autodetect_vpn_address(const struct paths *paths, char *out, size_t size)
 		}
 	}
 	freeifaddrs(interfaces);
+	return best == MATCH_CERTAIN;
 }
 
 void autodetect_public_address(const struct settings *given, const char *vpn_address, char *out, size_t size)

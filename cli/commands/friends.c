@@ -132,6 +132,11 @@ static bool is_routed_through_vpn(const struct address *peer, const struct addre
 	return address_compare(&source, own) == 0;
 }
 
+static bool is_local(const struct address *address)
+{
+	return is_routed_through_vpn(address, address);
+}
+
 /* Shows the key, because any member can choose any name. On a terminal, asks for confirmation. */
 static bool confirm_key(const struct keyline *line)
 {
@@ -309,6 +314,22 @@ static void print_exit_risks(const struct settings *settings, const char *name)
 	        name, settings->outbound_limit);
 }
 
+/* Warns if the operator's own VPN is up but has no route to the friend, as with two separate tailnets. */
+static void warn_of_separate_vpns(const struct edit *edit, const struct keyline *line)
+{
+	const struct address *own = &edit->config.settings.vpn.address;
+
+	if (vpn_config_kind(&edit->cli->paths) != VPN_UNMANAGED || !is_local(own) ||
+	        is_local(&line->address) || is_routed_through_vpn(&line->address, own))
+		return;
+	print(_("Your VPN has no route to %s at %s. You both need to be on one network.\n"), line->name,
+	        address_text(&line->address).text);
+	if (edit->config.settings.friend_count == 0)
+		print(_("To create one instead, run this, then exchange key lines again:\n"
+		        "  rm %s/meshd.conf %s/friends; meshctl --net %s init --vpn tinc\n"),
+		        edit->cli->paths.etc, edit->cli->paths.etc, edit->cli->paths.net);
+}
+
 static enum exit_status add_friend(struct edit *edit, const struct keyline *line,
         const uint8_t own_key[KEY_SIZE], enum reply consent, bool may_ask)
 {
@@ -335,6 +356,7 @@ static enum exit_status add_friend(struct edit *edit, const struct keyline *line
 		print(_("%s is now your friend.\n"), line->name);
 	if (!is_open_question || consent == REPLY_NO)
 		print_consent(&friend);
+	warn_of_separate_vpns(edit, line);
 	return EXIT_OK;
 }
 

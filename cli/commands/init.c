@@ -307,48 +307,67 @@ static bool ask(struct answers *answers, const struct settings *given, enum ques
 	return true;
 }
 
-/* Avoids the inviting friend's name, since both machines may have a stock host name such as "debian". */
-static void detect_name(const struct cli *cli, struct answers *answers)
+/*
+ * Each detect_ function stores the default for one question. It returns true if the operator should be asked,
+ * because the value is only a guess, or is missing but needed.
+ */
+
+static bool detect_name(const struct cli *cli, struct answers *answers)
 {
 	char *name = answers->values[ASK_NAME];
 
 	autodetect_name(&cli->paths, name, VALUE_SIZE);
+	bool is_replaced = answers->is_interactive && autodetect_is_provider_name(name);
+
+	if (is_replaced)
+		snprintf(name, VALUE_SIZE, "%s", answers->approve != NULL ? "vps" : "server");
+	/* Both machines may have a stock host name such as "debian". */
 	if (answers->is_invited && member_name_equal(name, answers->inviter.name))
 		snprintf(name, VALUE_SIZE, "%.*s2", MEMBER_NAME_MAX - 1, answers->inviter.name);
+	return is_replaced || member_name_check(name, strlen(name)) != RESULT_OK;
 }
 
-/* Stores the autodetected default for a question, if any. `given` holds the command-line settings. */
-static void detect(
-        const struct cli *cli, const struct settings *given, enum question_id id, struct answers *answers)
+/* On a terminal, an existing VPN is the default only with some sign that friends use it. */
+static bool detect_vpn(const struct cli *cli, struct answers *answers)
 {
-	char *value = answers->values[id];
+	char *value = answers->values[ASK_VPN_ADDRESS];
+	bool is_shared = autodetect_vpn_address(&cli->paths, value, VALUE_SIZE) || answers->is_invited ||
+	                 vpn_config_exists(&cli->paths, VPN_TINC);
+	bool is_found = value[0] != '\0';
 
-	if (id == ASK_NAME)
-		detect_name(cli, answers);
-	else if (id == ASK_PUBLIC_ADDRESS)
-		autodetect_public_address(given, answers->values[ASK_VPN_ADDRESS], value, VALUE_SIZE);
-	else if (id == ASK_VPN_ADDRESS)
-		autodetect_vpn_address(&cli->paths, value, VALUE_SIZE);
-	if (id == ASK_VPN_ADDRESS && value[0] == '\0' &&
-	        (answers->is_interactive || answers->approve != NULL) && !answers->is_invited &&
-	        !vpn_config_exists(&cli->paths, VPN_TINC))
+	if (answers->is_invited)
+		print(_("%s uses an existing VPN, at %s. This server must be on the same one.\n"),
+		        answers->inviter.name, address_text(&answers->inviter.address).text);
+	else if (is_found && answers->is_interactive)
+		print(_("This machine is already on a VPN, at %s.\n"
+		        "Use that address only if your friends' servers are on the same network.\n"),
+		        value);
+	else if (is_found && !is_shared)
+		print(_("Using the existing VPN, at %s. Your friends' servers must be on it too.\n"), value);
+	if (!is_shared && (answers->is_interactive || (!is_found && answers->approve != NULL)))
 		snprintf(value, VALUE_SIZE, "%s", vpn_kind_names[VPN_TINC]);
+	return is_found || is_shared;
 }
 
-/* Returns true if the detected value is missing but needed, or is only a guess. */
-static bool must_ask(const struct answers *answers, enum question_id id)
+static bool detect_public_address(const struct settings *given, struct answers *answers)
 {
-	const char *value = answers->values[id];
+	char *value = answers->values[ASK_PUBLIC_ADDRESS];
 
-	if (id == ASK_NAME)
-		return member_name_check(value, strlen(value)) != RESULT_OK;
-	if (id == ASK_VPN_ADDRESS)
-		return vpn_kind_of(value) == VPN_UNMANAGED; /* it may not be the VPN that friends use */
+	autodetect_public_address(given, answers->values[ASK_VPN_ADDRESS], value, VALUE_SIZE);
 	if (answers->approve != NULL)
 		return strchr(value, '.') == NULL; /* a relay needs IPv4 */
 	/* One end of each link in a managed VPN needs a public address. */
 	return value[0] == '\0' && answers->inviter.hosts.count == 0 &&
 	       vpn_kind_of(answers->values[ASK_VPN_ADDRESS]) != VPN_UNMANAGED;
+}
+
+/* Runs the question's detect_ function. `given` holds the command-line settings. */
+static bool detect(
+        const struct cli *cli, const struct settings *given, enum question_id id, struct answers *answers)
+{
+	if (id == ASK_NAME)
+		return detect_name(cli, answers);
+	return id == ASK_VPN_ADDRESS ? detect_vpn(cli, answers) : detect_public_address(given, answers);
 }
 
 /* Fills in the answers not given as options, by autodetection and, on a terminal, by prompting. */
@@ -363,9 +382,8 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 	for (enum question_id id = 0; id < QUESTION_COUNT && has_input; id++) {
 		if (answers->is_given[id] || questions[id].prompt == NULL)
 			continue;
-		detect(cli, &given.settings, id, answers);
-		has_input = !answers->is_interactive || !must_ask(answers, id) ||
-		            ask(answers, &given.settings, id);
+		if (detect(cli, &given.settings, id, answers) && answers->is_interactive)
+			has_input = ask(answers, &given.settings, id);
 	}
 	config_fini(&given);
 	if (!has_input)

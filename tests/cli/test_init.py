@@ -64,7 +64,7 @@ def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_o
     *fields, _ = key_line_of("ana").split()
     keyboard, terminal = pty.openpty()
     os.write(keyboard, b"10.66.0.21\ny\n")
-    command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init", *fields, "-"]
+    command = [blank.meshctl, "--prefix", blank.prefix, "--net", NET, "init", "--name=luz", *fields, "-"]
     done = subprocess.run(command, stdin=terminal, capture_output=True, text=True, env={}, timeout=60)
     os.close(keyboard)
     os.close(terminal)
@@ -74,7 +74,7 @@ def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_o
 
 
 def init_at_a_terminal(server):
-    return Terminal([server.meshctl, "--prefix", server.prefix, "--net", NET, "init"], LANG="C")
+    return Terminal([server.meshctl, "--prefix", server.prefix, "--net", NET, "init", "--name=luz"], LANG="C")
 
 
 def test_setup_relay_asks_for_a_public_address_until_it_is_valid(server):
@@ -112,7 +112,7 @@ def test_init_discards_text_pasted_after_key_line(blank, key_line_of, rest):
     with init_at_a_terminal(blank) as terminal:
         terminal.read_until("if this is the first:")
         terminal.paste(f"'{' '.join(fields)} mx.libre.example' --allow\n{rest}")
-        assert "Name of" not in terminal.read_until("VPN address")
+        terminal.read_until("VPN address")
         terminal.type("10.66.0.21\nn\n")
         terminal.read_until("domain add DOMAIN")
     assert blank.ok("config", "get", "vpn_address") == "10.66.0.21\n"

@@ -8,6 +8,7 @@ import pytest
 
 from tests.cli.server import NET
 from tests.support import sandbox
+from tests.support.terminal import Terminal
 
 POOL = "mx.libre.example"
 
@@ -222,3 +223,42 @@ def test_setup_names_a_missing_program_before_it_changes_anything(blank, program
     sandbox.run("mount", "--bind", "/dev/null", shutil.which(program))
     output = blank.fails("setup", "exit", "--yes", "--vpn-address=10.66.0.7", "--public-address=9.9.9.9")
     assert advice in output and not (blank.prefix / "etc").exists()
+
+
+def set_up_exit_at_a_terminal(server, host):
+    sandbox.run("hostname", host)
+    server.stub_script("setup/exit.sh", 'echo "Be $name at $vpn_address."; exit 10\n')
+    argv = [server.meshctl, "--prefix", server.prefix, "setup", "exit", "--public-address=9.9.9.9"]
+    return Terminal(argv, MESHD_SHARE=server.share)
+
+
+@pytest.mark.namespaces(seconds=2)
+@pytest.mark.parametrize(
+    "host, name",
+    [("debian-2gb-fsn1-1", "vps"), ("vmi123456", "vps"), ("localhost", "vps"), ("relay01", "relay01")],
+)
+def test_offers_a_short_name_instead_of_the_providers(blank, host, name):
+    with set_up_exit_at_a_terminal(blank, host) as terminal:
+        terminal.type("\n")
+        output = terminal.read_until("[y/N]")
+    assert f"Be {name} at" in output and ("Name of this server" in output) == (name != host)
+
+
+@pytest.mark.sandbox(seconds=2)  # for /dev/net/tun
+class TestPersonalVpn:
+    @pytest.fixture(scope="class", autouse=True)
+    def tailnet(self):
+        for line in ("tuntap add ts0 mode tun", "address add 100.64.0.7/24 dev ts0", "link set ts0 up"):
+            sandbox.run("ip", *line.split())
+
+    @pytest.mark.parametrize("answer, address", [("", "fd42:"), ("100.64.0.7", "100.64.0.7")])
+    def test_is_shown_but_is_not_the_default(self, blank, answer, address):
+        with set_up_exit_at_a_terminal(blank, "luz") as terminal:
+            assert "100.64.0.7" in terminal.read_until("]: ")
+            terminal.type(f"{answer}\n")
+            assert f"Be luz at {address}" in terminal.read_until("[y/N]")
+
+    @pytest.mark.parametrize("address, is_reachable", [("100.64.0.8", True), ("100.99.0.8", False)])
+    def test_friend_on_another_network_is_noticed(self, blank, key_line_of, address, is_reachable):
+        output = blank.ok("init", "--yes", "--name=luz", key_line_of("ana", address))
+        assert ("init --vpn tinc" not in output) == is_reachable
