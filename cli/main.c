@@ -252,6 +252,12 @@ static enum exit_status print_version(void)
 	return EXIT_OK;
 }
 
+/* The commands for setting up can finish or revert `init`. Its services run the hidden ones. */
+static bool needs_finished_init(const struct command *command)
+{
+	return !command->needs_no_net && command->group != GROUP_SET_UP && command->group != GROUP_HIDDEN;
+}
+
 static enum exit_status dispatch(struct invocation *call)
 {
 	unsigned name_words = find_command(call);
@@ -274,6 +280,8 @@ static enum exit_status dispatch(struct invocation *call)
 
 	if (!parse_arguments(call->command, &cli) || select_net(&cli, call) != EXIT_OK)
 		return EXIT_FAILED;
+	if (needs_finished_init(call->command) && init_was_interrupted(&cli))
+		return init_fail_unfinished();
 	if (call->command->needs_no_net || call->command->is_plugin)
 		return call->command->run(&cli);
 	return backup_age_watch(&cli, call->command->run);

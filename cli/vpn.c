@@ -41,7 +41,7 @@ static bool is_managed(const struct cli *cli)
 	return vpn_config_kind(&cli->paths) != VPN_UNMANAGED;
 }
 
-bool vpn_is_unfinished(const struct paths *paths, const struct config *config)
+bool vpn_is_missing(const struct paths *paths, const struct config *config)
 {
 	return is_managed_address(&config->settings.vpn.address) && vpn_config_kind(paths) == VPN_UNMANAGED &&
 	       !vpn_config_exists(paths, VPN_TINC);
@@ -59,6 +59,13 @@ enum exit_status vpn_create(
 {
 	return script_run(cli, config, "vpn.sh",
 	        (const char *const[]){"create", vpn_kind_names[kind], may_install ? "yes" : "no", NULL});
+}
+
+enum exit_status vpn_remove_unused(const struct cli *cli, const struct config *config)
+{
+	if (!is_managed(cli) || is_managed_address(&config->settings.vpn.address))
+		return EXIT_OK;
+	return script_run(cli, config, "vpn.sh", (const char *const[]){"destroy", NULL});
 }
 
 enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind)

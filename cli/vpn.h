@@ -15,8 +15,8 @@
 /* Derives a member's managed VPN address from its key. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);
 
-/* Tests whether meshd.conf has a managed VPN address but `init` was interrupted before creating the VPN. */
-bool vpn_is_unfinished(const struct paths *paths, const struct config *config);
+/* Tests whether meshd.conf has a managed VPN address although there is no such VPN. */
+bool vpn_is_missing(const struct paths *paths, const struct config *config);
 
 /* Tests whether this machine can run a VPN of this kind, before there is a configuration. */
 enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind);
@@ -24,6 +24,9 @@ enum exit_status vpn_check_machine(const struct cli *cli, enum vpn_kind kind);
 /* Creates and starts the managed VPN. Fails if packages are missing, unless `may_install` is set. */
 enum exit_status vpn_create(
         const struct cli *cli, const struct config *config, enum vpn_kind kind, bool may_install);
+
+/* Deletes a managed VPN that an earlier `init` left, if `config` uses another. Fails if it has peers. */
+enum exit_status vpn_remove_unused(const struct cli *cli, const struct config *config);
 
 /* Installs the packages that a VPN of this kind needs, without asking. */
 enum exit_status vpn_install(const struct cli *cli, const struct config *config, enum vpn_kind kind);

@@ -3,6 +3,9 @@
  * `meshctl init` creates a member's keys, configuration and, optionally, VPN. Given a friend's key line, it
  * adds that friend and uses the same pool and VPN type.
  *
+ * UNFINISHED_FILE exists from before meshd.conf is written until the last step is done. While it does, init
+ * repeats every step with the same keys, and takes the earlier settings as its defaults.
+ *
  * `meshctl key` prints this member's key line.
  */
 #include "cli/commands/init.h"
@@ -29,8 +32,9 @@
 #include "store/identity.h"
 
 #define DEFAULT_NET "mesh"
-#define KEYS_GROUP "meshd-keys"       /* may read the identity key */
-#define INGRESS_GROUP "meshd-ingress" /* may read the TLS key */
+#define UNFINISHED_FILE ".unfinished-init" /* contains the type of VPN to create, if any */
+#define KEYS_GROUP "meshd-keys"            /* may read the identity key */
+#define INGRESS_GROUP "meshd-ingress"      /* may read the TLS key */
 
 enum { VALUE_SIZE = 300, SETTINGS_MAX = 32, SETTING_NAME_SIZE = 32 };
 
@@ -397,6 +401,97 @@ static enum exit_status complete_answers(const struct cli *cli, struct answers *
 	return EXIT_OK;
 }
 
+/* --- Repeating a command --- */
+
+static bool member_exists(const struct cli *cli)
+{
+	return access(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text, F_OK) == 0 &&
+	       access(path_join(cli->paths.etc, IDENTITY_FILE).text, F_OK) == 0;
+}
+
+bool init_was_interrupted(const struct cli *cli)
+{
+	return member_exists(cli) && access(path_join(cli->paths.etc, UNFINISHED_FILE).text, F_OK) == 0;
+}
+
+static void mark_finished(const struct cli *cli)
+{
+	unlink(path_join(cli->paths.etc, UNFINISHED_FILE).text);
+}
+
+struct setting_line {
+	char name[SETTING_NAME_SIZE];
+	char value[VALUE_SIZE];
+};
+
+/* Reads the next setting from meshd.conf text, which may be NULL, and advances. Returns false at the end. */
+static bool next_setting(const char **text, struct setting_line *line)
+{
+	while (*text != NULL && **text != '\0') {
+		const char *name = *text + strspn(*text, " \t\r\n");
+		size_t name_length = strcspn(name, " \t\r\n#");
+		const char *value = name + name_length + strspn(name + name_length, " \t");
+		size_t value_length = strcspn(value, "\r\n#");
+
+		while (value_length > 0 && strchr(" \t", value[value_length - 1]) != NULL)
+			value_length--;
+		snprintf(line->name, sizeof line->name, "%.*s", (int)name_length, name);
+		snprintf(line->value, sizeof line->value, "%.*s", (int)value_length, value);
+		*text = value + strcspn(value, "\n");
+		if (name_length > 0)
+			return true;
+	}
+	return false;
+}
+
+/* Tests whether meshd.conf text has this setting with this value, or with any if `value` is NULL. */
+static bool has_setting(const char *text, const char *name, const char *value)
+{
+	struct setting_line line;
+
+	while (next_setting(&text, &line)) {
+		if (strcmp(line.name, name) == 0 && (value == NULL || strcmp(line.value, value) == 0))
+			return true;
+	}
+	return false;
+}
+
+static bool is_answered(const struct answers *answers, const char *setting)
+{
+	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
+		if (strcmp(questions[id].setting, setting) == 0)
+			return answers->is_given[id] || answers->values[id][0] != '\0';
+	}
+	return has_setting(answers->extra_lines, setting, NULL);
+}
+
+/* Adds the settings of the interrupted run, except those that this run's options or key line replace. */
+static enum exit_status add_earlier_answers(const struct cli *cli, struct answers *answers)
+{
+	const struct answers given = *answers;
+	char *conf = file_read(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
+	char *vpn = file_read(path_join(cli->paths.etc, UNFINISHED_FILE).text);
+	size_t size;
+	FILE *extra = open_memstream(&answers->extra_lines, &size);
+	struct setting_line line;
+	enum exit_status status = EXIT_OK;
+
+	MEMORY(extra != NULL);
+	fputs(given.extra_lines, extra);
+	for (const char *rest = conf; status == EXIT_OK && next_setting(&rest, &line);) {
+		bool is_managed_vpn = strcmp(line.name, "vpn_address") == 0 && vpn != NULL && vpn[0] != '\0';
+
+		if (!is_answered(&given, line.name))
+			status = apply_option(
+			        cli, answers, line.name, is_managed_vpn ? vpn : line.value, extra);
+	}
+	MEMORY(fclose(extra) == 0);
+	free(given.extra_lines);
+	free(vpn);
+	free(conf);
+	return status;
+}
+
 /* --- Files --- */
 
 static enum vpn_kind wanted_vpn(const struct answers *answers)
@@ -449,8 +544,8 @@ static enum exit_status check_conf(const struct cli *cli, const struct answers *
 	return result == RESULT_OK ? EXIT_OK : fail_setting(cli, &error);
 }
 
-/* Writes each configuration file that does not exist yet. meshd.conf comes last: it marks init as done. */
-static enum exit_status write_config(const struct cli *cli, int directory, const char *conf)
+/* Writes each configuration file that does not exist yet, and replaces an interrupted run's meshd.conf. */
+static enum exit_status write_config(const struct cli *cli, int directory, const char *conf, bool is_repeated)
 {
 	const char *const texts[CONFIG_FILE_COUNT] = {
 	        [FILE_CONF] = conf,
@@ -464,9 +559,10 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 	for (unsigned file = CONFIG_FILE_COUNT; file-- > 0;) {
 		const char *name = config_file_names[file];
 		struct stat status;
+		bool is_needed = fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 ||
+		                 (file == FILE_CONF && is_repeated);
 
-		if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 &&
-		        !file_replace(directory, name, texts[file], FILE_ACCESS(0644)))
+		if (is_needed && !file_replace(directory, name, texts[file], FILE_ACCESS(0644)))
 			return fail_file(path_join(cli->paths.etc, name).text);
 	}
 	return EXIT_OK;
@@ -495,15 +591,18 @@ static gid_t group_id(const char *name)
 static enum exit_status write_keys_and_config(
         const struct cli *cli, int directory, const struct answers *answers)
 {
+	bool is_repeated = init_was_interrupted(cli);
 	uint8_t key[KEY_SIZE];
 
-	if (!identity_create(directory, group_id(KEYS_GROUP)) ||
+	if (!file_replace(
+	            directory, UNFINISHED_FILE, vpn_kind_names[wanted_vpn(answers)], FILE_ACCESS(0644)) ||
+	        !identity_create(directory, group_id(KEYS_GROUP)) ||
 	        !tls_key_create(directory, group_id(INGRESS_GROUP)))
 		return fail_file(cli->paths.etc);
 	if (!load_public_key(cli, key))
 		return EXIT_FAILED;
 	char *conf = render_conf(answers, key);
-	enum exit_status status = write_config(cli, directory, conf);
+	enum exit_status status = write_config(cli, directory, conf, is_repeated);
 
 	free(conf);
 	return status;
@@ -595,6 +694,8 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 
 	if (status == EXIT_OK && new_vpn != VPN_UNMANAGED)
 		status = vpn_create(cli, &config, new_vpn, is_approved);
+	else if (status == EXIT_OK)
+		status = vpn_remove_unused(cli, &config);
 	if (status == EXIT_OK) {
 		print(_("This server is set up as %s.\n"), config.settings.name);
 		start_daemon(cli);
@@ -605,8 +706,10 @@ static enum exit_status bring_up(const struct cli *cli, enum vpn_kind new_vpn, b
 
 static enum exit_status create_member(const struct cli *cli, struct answers *answers)
 {
-	enum exit_status status = complete_answers(cli, answers);
+	enum exit_status status = init_was_interrupted(cli) ? add_earlier_answers(cli, answers) : EXIT_OK;
 
+	if (status == EXIT_OK)
+		status = complete_answers(cli, answers);
 	if (status == EXIT_OK && wanted_vpn(answers) != VPN_UNMANAGED && !is_test(cli))
 		status = vpn_check_machine(cli, wanted_vpn(answers));
 	if (status == EXIT_OK)
@@ -631,23 +734,22 @@ static enum exit_status create_and_invite(const struct cli *cli)
 	if (status == EXIT_OK)
 		status = create_member(cli, &answers);
 	free(answers.extra_lines);
-	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
+	if (status != EXIT_OK)
+		return status;
+	status = exchange_keys(cli, &answers);
+	mark_finished(cli);
+	return status;
 }
 
-static bool member_exists(const struct cli *cli)
-{
-	return access(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text, F_OK) == 0 &&
-	       access(path_join(cli->paths.etc, IDENTITY_FILE).text, F_OK) == 0;
-}
-
-/* Returns true if an earlier init was interrupted after writing the files but before creating the VPN. */
-static bool was_interrupted(const struct cli *cli)
+static bool lacks_vpn(const struct cli *cli)
 {
 	struct config config;
-	bool is_unfinished = load_config(cli, &config) && vpn_is_unfinished(&cli->paths, &config);
+	struct config_error error;
+	bool is_missing = config_load(cli->paths.etc, &config, &error) == RESULT_OK &&
+	                  vpn_is_missing(&cli->paths, &config);
 
 	config_fini(&config);
-	return is_unfinished;
+	return is_missing;
 }
 
 static bool has_tls_key(const struct cli *cli)
@@ -680,7 +782,7 @@ static enum exit_status complete_member(const struct cli *cli)
 	if (status == EXIT_OK)
 		status = add_tls_key(cli);
 	if (status == EXIT_OK)
-		status = bring_up(cli, was_interrupted(cli) ? kind : VPN_UNMANAGED,
+		status = bring_up(cli, lacks_vpn(cli) ? kind : VPN_UNMANAGED,
 		        answers.is_approved || answers.is_interactive);
 	return status == EXIT_OK ? exchange_keys(cli, &answers) : status;
 }
@@ -715,9 +817,9 @@ static enum exit_status check_privileges(const struct cli *cli)
 enum exit_status command_init(struct cli *cli)
 {
 	choose_net(cli);
-	bool exists = member_exists(cli);
+	bool exists = member_exists(cli) && !init_was_interrupted(cli);
 
-	if (exists && has_tls_key(cli) && !was_interrupted(cli))
+	if (exists && has_tls_key(cli) && !lacks_vpn(cli))
 		return fail_as(ERROR_CONFLICT,
 		        _("To add a friend, run:\n"
 		          "  meshctl friend add\n"
@@ -729,8 +831,18 @@ enum exit_status command_init(struct cli *cli)
 	return exists ? complete_member(cli) : create_and_invite(cli);
 }
 
+enum exit_status init_fail_unfinished(void)
+{
+	return fail_as(ERROR_NO_NET,
+	        _("To finish it, run as root:\n"
+	          "  meshctl init"),
+	        "%s", _("the setup of this server is unfinished"));
+}
+
 enum exit_status command_key(struct cli *cli)
 {
+	if (init_was_interrupted(cli))
+		return init_fail_unfinished();
 	if (!print_own_key_line(cli))
 		return EXIT_FAILED;
 	if (isatty(STDOUT_FILENO))
@@ -745,24 +857,76 @@ enum exit_status command_key(struct cli *cli)
 
 bool init_is_needed(const struct cli *cli)
 {
-	return autodetect_nets(cli->paths.prefix, "meshd").count == 0;
+	return autodetect_nets(cli->paths.prefix, "meshd").count == 0 || init_was_interrupted(cli);
+}
+
+static enum exit_status parse_setup_options(const struct cli *cli, struct answers *answers)
+{
+	char *words[1 + ARRAY_COUNT(cli->init_options)] = {cli->argv[-1]};
+
+	memcpy(words + 1, cli->init_options, sizeof cli->init_options);
+	const struct cli init = {.paths = cli->paths, .argc = cli->init_option_count, .argv = words + 1};
+
+	return parse_options(&init, answers);
+}
+
+static enum exit_status fail_late_option(const char *remedy, const char *setting)
+{
+	return fail_as(ERROR_USAGE, remedy, _("this server is already set up with a different %s"), setting);
+}
+
+/* Fails unless the existing member already has every setting in `answers`. */
+static enum exit_status require_same_settings(const struct cli *cli, const struct answers *answers)
+{
+	uint8_t key[KEY_SIZE];
+
+	if (wanted_vpn(answers) != VPN_UNMANAGED && wanted_vpn(answers) != vpn_config_kind(&cli->paths))
+		return fail_late_option("", "VPN");
+	if (!load_public_key(cli, key))
+		return EXIT_FAILED;
+	char *conf = file_read(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
+	char *wanted = render_conf(answers, key);
+	struct setting_line line;
+	enum exit_status status = EXIT_OK;
+
+	for (const char *rest = wanted; status == EXIT_OK && next_setting(&rest, &line);) {
+		if (!has_setting(conf, line.name, line.value))
+			status = fail_late_option("meshctl config set --help", line.name);
+	}
+	free(wanted);
+	free(conf);
+	return status;
+}
+
+enum exit_status init_check_member(const struct cli *cli)
+{
+	if (lacks_vpn(cli))
+		return init_fail_unfinished();
+	if (cli->init_option_count == 0)
+		return EXIT_OK;
+	struct answers answers = {0};
+	enum exit_status status = parse_setup_options(cli, &answers);
+
+	if (status == EXIT_OK)
+		status = require_same_settings(cli, &answers);
+	free(answers.extra_lines);
+	return status;
 }
 
 enum exit_status init_for_relay(struct cli *cli, approve_fn *approve)
 {
-	char *words[1 + ARRAY_COUNT(cli->init_options)] = {cli->argv[-1]};
 	struct answers answers = {.approve = approve, .is_approved = true};
 
 	choose_net(cli);
-	memcpy(words + 1, cli->init_options, sizeof cli->init_options);
-	const struct cli init = {.paths = cli->paths, .argc = cli->init_option_count, .argv = words + 1};
-	enum exit_status status = parse_options(&init, &answers);
+	enum exit_status status = parse_setup_options(cli, &answers);
 
 	answers.is_interactive = cli_is_interactive(cli);
 	if (status == EXIT_OK)
 		status = check_privileges(cli);
 	if (status == EXIT_OK)
 		status = create_member(cli, &answers);
+	if (status == EXIT_OK)
+		mark_finished(cli);
 	free(answers.extra_lines);
 	return status;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Parts of `meshctl init` that `meshctl setup relay` and `setup exit` share. Functions print their errors.
+ * Parts of `meshctl init` that other commands, mainly `meshctl setup`, share. Functions print their errors.
  */
 #pragma once
 
@@ -9,8 +9,20 @@
 /* Returns true if `word` is "--NAME" or "--NAME=VALUE" for an option of init that takes a value. */
 bool init_has_option(const char *word);
 
-/* Returns true if this machine is in no network yet. */
+/* Returns true if `init` has written this network's files, but has not finished. */
+bool init_was_interrupted(const struct cli *cli);
+
+/* Tells the operator to run `init` again. */
+enum exit_status init_fail_unfinished(void);
+
+/* Returns true if this machine is in no network yet, or `init` was interrupted. */
 bool init_is_needed(const struct cli *cli);
+
+/*
+ * Checks that an existing member has its VPN, and that cli->init_options would change nothing, as when the
+ * command that created the member is repeated.
+ */
+enum exit_status init_check_member(const struct cli *cli);
 
 /* Shows what will be done with the settings in `config`. Returns true to go ahead. */
 typedef bool approve_fn(const struct cli *cli, const struct config *config);

@@ -243,9 +243,8 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes cannot be used together"));
 	if (init_is_needed(cli))
 		return set_up_new_server(cli);
-	if (cli->init_option_count > 0)
-		return fail_as(ERROR_USAGE, "meshctl config set --help",
-		        _("%s applies only to a server that is not set up yet"), cli->init_options[0]);
+	if (init_check_member(cli) != EXIT_OK)
+		return EXIT_FAILED;
 	if (starts_relay(cli) && cli_is_interactive(cli) && init_ask_public_address(cli) != EXIT_OK)
 		return EXIT_FAILED;
 	return set_up_part(cli, cli_option(cli, "--yes") != NULL);

@@ -5,6 +5,7 @@
 # that friend; empty ones are ignored.
 #	vpn.sh check tinc|wireguard		fails if this machine cannot run the VPN; changes nothing
 #	vpn.sh create tinc|wireguard yes|no	"yes" installs missing packages
+#	vpn.sh destroy				fails if there are peers
 #	vpn.sh install tinc|wireguard		installs the packages after restoring a backup
 #	vpn.sh check-peer PEER KEY		fails if add-peer would break another link
 #	vpn.sh add-peer PEER KEY HOST...
@@ -12,7 +13,7 @@
 #	vpn.sh firewall				updates the firewall
 #	vpn.sh follow				reads one "PEER HOST..." line per disconnected friend
 #
-# vpn/KIND.sh implements these commands, plus `destroy` and `check_requirements`. It keeps one file per peer
+# vpn/KIND.sh implements these commands, plus `prepare` and `check_requirements`. It keeps one file per peer
 # in $peers and records each live link's source address in $run/seen (store/vpn_config.h). It must set $lock
 # to a path that only root can open, since anyone who can open it can lock it.
 set -eu
@@ -33,7 +34,8 @@ host_name() {
 
 # has_peers: succeeds if the VPN has at least one peer.
 has_peers() {
-	peer_files=$(find "$peers" -type f ! -name "$(host_name "$vpn_address")") || exit
+	own_file=$(sed -n 's/^Name = //p' "$vpn_directory/tinc.conf" 2>/dev/null) || : # none with WireGuard
+	peer_files=$(find "$peers" -type f ! -name "$own_file") || exit
 	[ -n "$peer_files" ]
 }
 
@@ -73,7 +75,7 @@ install_all() {
 	install_programs
 }
 
-# destroy_previous_vpn: deletes the old managed VPN when init switches between tinc and WireGuard.
+# destroy_previous_vpn: deletes the old managed VPN when init switches to another one.
 destroy_previous_vpn() (
 	vpn=$former
 	# shellcheck source=/dev/null
@@ -114,9 +116,10 @@ create)
 	install_all "$2"
 	[ -z "$former" ] || [ "$former" = "$vpn" ] || destroy_previous_vpn
 	[ "$former" = "$vpn" ] || create
-	[ "$vpn" != tinc ] || sh "$share/vpn/confine-tinc.sh" "$net"
+	prepare
 	start_vpn
 	;;
+destroy) destroy_previous_vpn ;;
 install) install_all yes ;;
 check-peer) check_peer "$@" ;;
 add-peer)

@@ -102,7 +102,9 @@ def test_setup_runs_init_only_after_the_plan_is_confirmed(blank):
     assert not (blank.prefix / "etc").exists()
     output = blank.ok(*command, "--yes")
     assert output.count("Be vps.") == 1 and blank.key_line() in output
-    assert "--name applies only" in blank.refuses(*command)
+    blank.ok(*command, "--yes")
+    assert "a different name" in blank.refuses("setup", "exit", "--name=other")
+    assert "a different VPN" in blank.refuses("setup", "exit", "--vpn=tinc")
 
 
 @pytest.mark.parametrize("rest", ["", "eva\n10.66.0.66\n\ny\n", "(\n" * 9000 + "eva\n", "eva"], ids=len)

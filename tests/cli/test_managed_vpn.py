@@ -90,10 +90,39 @@ def test_block_warns_when_removing_last_peer(build, blank, tinc, key_line_of):
     assert "meshctl friend add" in last
 
 
-def test_interrupted_init_resumes(blank, tinc):
+@pytest.fixture
+def interrupted(blank):
+    """luz, after init was killed while it was creating a WireGuard VPN."""
+    blank.stub_script("vpn.sh", "kill -KILL $PPID\n")
+    options = ("--name=luz", "--vpn=wireguard", "--port=7000", f"--pool={POOL}", "--pool=mx.b.example")
+    blank.fails("--net", NET, "init", "--yes", *options, status=-9)
+    blank.stub_script("vpn.sh", 'echo "<$*>"\n')
+    return blank
+
+
+@pytest.mark.parametrize("command", ["status", "doctor", "key", "domain add luz.example", "setup outbound"])
+def test_other_commands_lead_back_to_an_interrupted_init(interrupted, command):
+    status, output = interrupted.run(*command.split())
+    assert status != 0 and output.endswith("\n  meshctl init\n")
+
+
+def test_repeated_init_keeps_the_earlier_answers(interrupted):
+    before = interrupted.read("key"), interrupted.read("meshd.conf")
+    assert "<create wireguard" in interrupted.ok("init", "--yes")
+    assert (interrupted.read("key"), interrupted.read("meshd.conf")) == before
+    interrupted.ok("domain", "list")
+
+
+def test_repeated_init_takes_corrected_answers(interrupted):
+    assert "<create tinc" in interrupted.ok("init", "--yes", "--name=sol", "--vpn=tinc", "--port=7001")
+    assert [interrupted.ok("config", "get", each) for each in ("name", "port")] == ["sol\n", "7001\n"]
+
+
+def test_init_recreates_a_missing_vpn(blank, tinc):
     before = blank.snapshot()
     assert "is already set up" in blank.refuses("--net", NET, "init", "--yes")
     shutil.rmtree(tinc)
+    assert "meshctl init" in blank.fails("setup", "exit", "--yes")
     output = blank.ok("--net", NET, "init", "--yes")
     assert f"{tinc}\n<create>\n" in output
     assert "correomesh1 luz " in output

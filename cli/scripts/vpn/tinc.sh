@@ -78,6 +78,10 @@ create() {
 	info "Created a tinc VPN. Either you or your friend must open port 655 (TCP and UDP)."
 }
 
+prepare() {
+	sh "$share/vpn/confine-tinc.sh" "$net"
+}
+
 destroy() {
 	rm -rf "$tinc" "$tinc_drop_in" "$run/seen"
 }

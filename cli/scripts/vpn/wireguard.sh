@@ -66,17 +66,22 @@ create() (
 		PostDown = nft delete table inet $firewall_table || :
 	END
 	write_firewall "$vpn_directory"
-	write_conf
+	sync_tree "$vpn_directory"
 	umask 022
 	wg pubkey >"$etc/wireguard.pub.new" <<-END
 		$secret
 	END
-	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as complete
+	replace_file "$etc/wireguard.pub.new" "$etc/wireguard.pub" # marks the VPN as ours
 	info "Created a WireGuard VPN. Either you or your friend must open port 655 (UDP)."
 )
 
+# This comes after `create`, since a configuration without wireguard.pub would look like the operator's own.
+prepare() {
+	write_conf
+}
+
 destroy() {
-	rm -r "$etc/wireguard.pub" "$conf" "$vpn_directory"
+	rm -rf "$etc/wireguard.pub" "$conf" "$vpn_directory"
 }
 
 is_up() {
