@@ -253,6 +253,9 @@ require_resolver() {
 # with finish. With --dry-run it changes nothing. meshctl shows the dry run's output, asks for confirmation,
 # and reruns the script with that output in MESHD_PLAN. Exit status 2 means invalid arguments.
 # MESHD_NEW_SERVER is set if meshctl runs `init` in between. The plan is then a summary, and is not repeated.
+#
+# A script may be killed at any point, and the next run must finish the job. Journal a change before making
+# it, and never make a step depend on whether this run performed an earlier one; see mark_stale.
 
 check=no   # yes if --dry-run was given
 missing=no # yes once a change has been planned
@@ -367,16 +370,68 @@ replace_line() (
 	write_file "$1" "${text%.}"
 )
 
-# install_packages PACKAGE...: skips recommended packages, or wireguard-tools would pull in a kernel.
+# is_installed PROGRAM PACKAGE: succeeds if PROGRAM exists, and dpkg was not interrupted while installing it.
+is_installed() {
+	command -v "$1" >/dev/null &&
+		! dpkg-query -W -f '${db:Status-Status}' "$2" 2>/dev/null | grep -qE 'half-|unpacked'
+}
+
+# apt_install ARGUMENT...: skips recommended packages, or wireguard-tools would pull in a kernel.
+apt_install() {
+	DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends install "$@" 2>&1
+}
+
+# half_installed_packages: prints those that dpkg was unpacking when it died. apt considers them installed.
+half_installed_packages() {
+	dpkg-query -W -f '${db:Status-Abbrev} ${binary:Package}\n' | awk '/^iH/ { print $2 }'
+}
+
+# finish_installations: completes an interrupted dpkg run, since apt refuses to work until then.
+finish_installations() {
+	DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure --pending || :
+	apt_install --fix-broken || :
+	# shellcheck disable=SC2046 # split into words
+	apt_install --reinstall $(half_installed_packages) || :
+}
+
+# install_packages PACKAGE...
 install_packages() {
 	has_apt || die "Install these packages first: %s" "$*"
-	output=$(DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends \
-		install "$@" 2>&1) ||
+	if [ -z "$(half_installed_packages)" ] && apt_install "$@" >/dev/null; then return; fi
+	finish_installations </dev/null >/dev/null 2>&1
+	output=$(apt_install "$@") ||
 		die "apt-get failed:
 			%s
 			To refresh the package lists, run:
 			  apt update
 			Then run this command again." "$(quote "$output" | tail -n 5)"
+}
+
+# mark_stale SERVICE: call this before changing SERVICE's configuration. A run that follows an interrupted one
+# finds the files correct, and could not otherwise tell that the service has yet to load them.
+mark_stale() {
+	: >"$etc/.stale-$1"
+}
+
+mark_current() {
+	[ -z "${etc:-}" ] || rm -f "$etc/.stale-$1"
+}
+
+is_stale() {
+	[ -e "$etc/.stale-$1" ]
+}
+
+# plan_refresh SERVICE: succeeds if the caller should now reload or restart SERVICE because it is stale.
+plan_refresh() {
+	is_stale "$1" || return
+	[ $missing = yes ] || plan_change "Make %s load the changes from an unfinished setup." "$1" || :
+	[ $check = no ]
+}
+
+# schedule_restart SERVICE: like mark_stale, but also records that undo must restart SERVICE.
+schedule_restart() {
+	has_line "$journal_dir/$part" "restart$tab$1" || journal restart "$1"
+	mark_stale "$1"
 }
 
 # restart_service SERVICE: some distributions with systemd have no service(8).
@@ -386,12 +441,7 @@ restart_service() {
 	else
 		service "$1" restart
 	fi </dev/null >/dev/null 2>&1 || info "Could not restart %s. Restart it manually." "$1"
-}
-
-# restart SERVICE: restarts SERVICE now and records that undo must restart it too.
-restart() {
-	journal restart "$1"
-	restart_service "$1"
+	mark_current "$1"
 }
 
 # require_public_address: exits unless this server has a public IPv4 address or is still discovering a dynamic
@@ -452,9 +502,11 @@ esac
 
 tinc_drop_in=/etc/systemd/system/tinc@${net:-}.service.d/meshd.conf
 
-# tinc_needs_sandbox: succeeds if this host runs systemd, and tincd's drop-in is missing or out of date.
+# tinc_needs_sandbox: succeeds if this host runs systemd, and tincd's drop-in is missing, outdated or not
+# yet in effect.
 tinc_needs_sandbox() {
-	has_systemd && ! in_image && ! cmp -s "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in"
+	has_systemd && ! in_image || return
+	[ -e "$tinc_drop_in.pending" ] || ! cmp -s "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in"
 }
 
 # --- The relay ---

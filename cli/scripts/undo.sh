@@ -69,7 +69,7 @@ remove_relay() {
 	set_relay_paths "$1"
 	systemctl disable --quiet "$relay_unit" 2>/dev/null || :
 	nft delete table ip $HAIRPIN_TABLE 2>/dev/null || :
-	rm -rf "$relay_config" "$relay_queue" "$relay_data"
+	rm -rf "$relay_queue" "$relay_data" "$relay_config" # stop_relay cannot list a queue without the last
 	rm -f "/var/lib/meshd/$1/last-queue" # or a later relay would report this queue as deleted
 	keep_relay_log_in_memory
 	rmdir "${relay_config%/*}" "${relay_queue%/*}" "${relay_data%/*}" 2>/dev/null || :
@@ -137,10 +137,12 @@ close_smarthost_port() {
 	[ ! -e "$1/meshd.conf" ] || write_exits "$1/meshd.conf"
 }
 
-# has_smarthost_port: succeeds if outbound mail is at least partly configured. Checks the files themselves,
-# because a restored backup has no journal.
+# has_smarthost_port: succeeds if outbound mail is at least partly configured. A restored backup has only
+# the files, and an interrupted undo may have left only the journal.
 has_smarthost_port() {
-	[ -n "${etc:-}" ] && { [ -e "$etc/smarthost-password" ] || [ -n "$(configured_exits)" ]; }
+	[ -n "${etc:-}" ] || return
+	[ -e "$etc/smarthost-password" ] || [ -n "$(configured_exits)" ] ||
+		has_line "$journal_dir/smarthost" "smarthost$tab$etc"
 }
 
 undo_smarthost_port() {
@@ -160,8 +162,8 @@ revert_entry() {
 	esac
 	case $1 in
 	line) # FILE LINE
-		replace_line "$2" "$3"
-		[ -s "$2" ] || rm "$2"
+		contents=$(cat "$2")
+		if [ "$contents" = "$3" ]; then rm "$2"; else replace_line "$2" "$3"; fi
 		;;
 	change) replace_line "$2" "$4" "$3" ;;                        # FILE OLD NEW
 	certificate) # DIRECTORY
@@ -209,8 +211,11 @@ revert_part() {
 	for service in $services; do
 		restart_service "$service"
 	done
+	if [ "$1" = relay ] && [ -n "${vpn:-}" ]; then
+		: >"$journal_dir/relay" # the firewall admits port 25 while this lists the relay
+		sh "$share/vpn.sh" firewall
+	fi
 	rm "$journal_dir/$1"
-	[ "$1" != relay ] || [ -z "${vpn:-}" ] || sh "$share/vpn.sh" firewall
 	info "%s: restored the previous settings." "$(part_name "$1")"
 }
 

@@ -41,7 +41,7 @@ has_peers() {
 
 # require_program PROGRAM PACKAGE: notes PACKAGE for install_missing, if PROGRAM is missing.
 require_program() {
-	command -v "$1" >/dev/null || packages="${packages:+$packages }$2"
+	is_installed "$1" "$2" || packages="${packages:+$packages }$2"
 }
 
 install_missing() {

@@ -18,7 +18,13 @@ tables=$var/tables
 routes_copy=$relay_queue/routes
 lock=$etc/.relay.lock
 action=none # what the running relay needs: none, reload or restart
-pending_action=/run/meshd-relay-config.$net.pending # a failed run saves $action here
+pending_action=/run/meshd-relay-config.$net.pending # keeps $action for the next run, until it is done
+
+# schedule reload|restart: call this before the change that requires it.
+schedule() {
+	[ "$action" = restart ] || action=$1
+	echo "$action" >"$pending_action" || : # /run may be full
+}
 
 # --- Directories ---
 
@@ -186,8 +192,8 @@ write_config_file() {
 	rm -f "$file.new"
 	printf '%s\n' "$text" >"$file.new"
 	touch -d '-9 seconds' "$file.new" # Postfix won't read a file until it is 2 seconds old
+	schedule reload
 	mv "$file.new" "$file"
-	[ "$action" = restart ] || action=reload
 }
 
 # copy_tls_key: makes a copy for the milter, which cannot read the original.
@@ -364,17 +370,16 @@ relay_is_set_up || exit 0
 [ -e "$lock" ] || (umask 077 && : >>"$lock")
 exec 9<"$lock"
 flock 9
-[ ! -s "$pending_action" ] || { read -r action <"$pending_action" && rm "$pending_action"; }
-trap '[ $? = 0 ] || echo $action >"$pending_action"' EXIT
+[ ! -s "$pending_action" ] || read -r action <"$pending_action" || : # the last run may just be removing it
 
 # A recreated queue gets a new random ID, so the driver can detect the deletion. A copied queue keeps its ID.
 has_queue || rm -f "$relay_queue/identity"
 
 # A reload is not enough: Postfix keeps deleted directories open, and proxymap(8) remembers missing tables.
 if [ ! -d "$relay_config" ] || ! has_queue || [ ! -d "$relay_data" ]; then
+	schedule restart
 	install -d -m 755 "$relay_config"
 	create_queue
-	action=restart
 fi
 [ -s "$relay_queue/identity" ] || cat /proc/sys/kernel/random/uuid >"$relay_queue/identity" || :
 create_expiry_log || : # the disk may be full
@@ -384,8 +389,8 @@ unusable=$(echo "$unusable" | xargs)
 write_configuration
 write_flag_files || : # the disk may be full
 if ! has_tables; then
+	schedule restart
 	create_tables
-	action=restart
 fi
 copy_routes || : # if the disk is full, keep the old copy and carry on
 update_hairpin || : # `meshctl setup relay` tests the result
@@ -409,3 +414,4 @@ if [ "$action" != none ] && { relay_is_running || runs_without_its_queue; }; the
 		kill "$(relay_pid)" # its supervisor starts it again
 	fi
 fi
+[ "$action" = none ] || rm -f "$pending_action"

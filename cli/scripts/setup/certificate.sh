@@ -55,7 +55,6 @@ ensure_certificate() {
 	has_line "$journal_dir/$part" "$entry" || journal "$entry"
 	if request_chain "$1"; then
 		replace_certificates "$1" <"$chain"
-		meshctl --net "$net" relay-config
 		return
 	fi
 	if ! openssl x509 -in "$1" -noout -checkend $((GIVE_UP_DAYS * 86400)) >/dev/null; then
@@ -78,5 +77,6 @@ fi
 command -v lego >/dev/null || die "The lego package is required. Install it and try again."
 write_options
 ensure_certificate "$etc/mx.pem"
+[ "$check" = yes ] || meshctl --net "$net" relay-config
 [ ! -e "$etc/mx-next.pem" ] || ensure_certificate "$etc/mx-next.pem"
 finish

@@ -12,6 +12,7 @@ set -eu
 export LC_ALL=C
 part=home
 conf=$etc/meshd.conf
+ingress_unit=meshd-ingress@$net # its routing rule depends on the server's port
 
 # record_home WORD...: validates and writes the `home` setting.
 record_home() {
@@ -24,12 +25,13 @@ record_home() {
 	}
 	if [ -n "$old_line" ]; then
 		plan_change "Set \"%s\" in %s, replacing \"%s\"." "$new_line" "$conf" "$old_line" || return 0
+		schedule_restart "$ingress_unit"
 		change_line "$conf" "$old_line" "$new_line"
 	else
 		plan_change "Set \"%s\" in %s." "$new_line" "$conf" || return 0
+		schedule_restart "$ingress_unit"
 		add_line "$conf" "$new_line"
 	fi
-	restart "meshd-ingress@$net" # its routing rule depends on the server's port
 }
 
 # check_setting LINE: runs the ingress's parser on a temporary configuration that contains LINE. Fails
@@ -85,6 +87,7 @@ if [ $# != 0 ]; then
 	home_host=$1 home_port=$2
 	[ "$home_host" != localhost ] || home_host=
 fi
+! plan_refresh "$ingress_unit" || restart_service "$ingress_unit"
 [ "$home_port" != 0 ] || home_port=25
 if [ -n "$home_host" ]; then
 	info "Relayed mail is delivered to %s, port %s.

@@ -84,14 +84,20 @@ ensure_config_file() {
 	shift
 	new_text=$(cat)
 	old_text=$(cat "$file" 2>/dev/null) || [ $? = 1 ]
-	[ "$new_text" != "$old_text" ] || return 0
-	plan_change "Write %s:
-		%s" "$file" "$new_text" || return 0
-	[ -n "$old_text" ] || journal file "$file"
-	write_lines "$file" "$new_text"
-	needs_restart=yes
+	was_stale=no
+	! is_stale "$name_server" || was_stale=yes
+	if [ "$new_text" != "$old_text" ]; then
+		plan_change "Write %s:
+			%s" "$file" "$new_text" || return 0
+		[ -n "$old_text" ] || journal file "$file"
+		schedule_restart "$name_server"
+		write_lines "$file" "$new_text"
+	elif [ $was_stale = no ] || [ "$check" = yes ]; then
+		return 0 # if it is stale, an interrupted run may have skipped CHECKER
+	fi
 	error=$("$@" 2>&1) && return
 	if [ -n "$old_text" ]; then write_lines "$file" "$old_text"; else rm "$file"; fi
+	[ $was_stale = yes ] || mark_current "$name_server"
 	die "Nothing was changed. %s rejected the new configuration:
 		%s" "$name_server" "$(quote "$error")"
 }
@@ -99,8 +105,8 @@ ensure_config_file() {
 # ensure_include FILE LINE: appends LINE to FILE, unless it is there.
 ensure_include() {
 	if ! has_line "$1" "$2" && plan_change "Add to %s: %s" "$1" "$2"; then
+		schedule_restart "$name_server"
 		add_line "$1" "$2"
-		needs_restart=yes
 	fi
 }
 
@@ -230,11 +236,13 @@ configure_powerdns_database() {
 	for pool in $pools; do
 		if pdnsutil list-all-zones 2>/dev/null | grep -qFx "$pool"; then continue; fi
 		plan_change "Run \"%s\"." "pdnsutil create-secondary-zone $pool 127.0.0.1:42" || continue
-		error=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) ||
+		journal powerdns "$pool"
+		schedule_restart "$name_server"
+		error=$(pdnsutil create-secondary-zone "$pool" 127.0.0.1:42 2>&1) || {
+			replace_line "$journal_dir/$part" "powerdns$tab$pool" # it may be the operator's zone
 			die "PowerDNS rejected the zone %s:
 				%s" "$pool" "$(quote "$error")"
-		journal powerdns "$pool"
-		needs_restart=yes
+		}
 	done
 }
 
@@ -259,11 +267,11 @@ create_powerdns_dnssec_db() {
 	[ ! -e "$powerdns_dnssec_db" ] || return 0
 	plan_change "Run \"%s\"." "pdnsutil create-bind-db $powerdns_dnssec_db" || return 0
 	journal file "$powerdns_dnssec_db"
+	schedule_restart "$name_server"
 	error=$(unprivileged --reuid pdns --regid pdns --clear-groups \
 		pdnsutil --config-dir /nonexistent create-bind-db "$powerdns_dnssec_db" 2>&1) ||
 		die "PowerDNS could not create %s:
 			%s" "$powerdns_dnssec_db" "$(quote "$error")"
-	needs_restart=yes
 }
 
 configure_powerdns() {
@@ -423,7 +431,6 @@ name_server=$(find_name_server)
 	  %s
 	Then run setup again." "$(install_command nsd)"
 
-needs_restart=no
 addresses= # listening addresses, one per line; empty keeps the name server's own setting
 case $name_server in
 nsd) configure_nsd ;;
@@ -432,17 +439,17 @@ named) configure_bind ;;
 pdns) configure_powerdns ;;
 esac
 # If an already configured name server is not serving the zone, it has stopped or hung.
-if [ "$publish:$needs_restart" = yes:no ] && lacks_zone "${pools%% *}" &&
+if [ "$publish" = yes ] && ! is_stale "$name_server" && lacks_zone "${pools%% *}" &&
 	plan_change "Restart %s, which is not serving %s." "$name_server" "${pools%% *}"; then
-	needs_restart=yes
+	schedule_restart "$name_server"
 fi
 enable_role publish "$publish"
-if [ $needs_restart = yes ]; then
+if plan_refresh "$name_server"; then
 	# Repeated bind failures since installation may have triggered systemd's start limit.
 	systemctl reset-failed "$name_server" 2>/dev/null || :
-	restart "$name_server"
+	restart_service "$name_server"
 fi
-if [ "$name_server:$needs_restart" = pdns:yes ]; then # its cached zone may lack signatures
+if [ "$name_server:$check" = pdns:no ]; then # its cached zone may lack signatures
 	for pool in $pools; do pdns_control retrieve "$pool" >/dev/null 2>&1 || :; done
 fi
 

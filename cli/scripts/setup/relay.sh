@@ -95,7 +95,7 @@ install_postfix() {
 
 # install_nftables: instance/configure.sh needs nft behind NAT.
 install_nftables() {
-	is_behind_nat && ! command -v nft >/dev/null || return 0
+	is_behind_nat && ! is_installed nft nftables || return 0
 	plan_change "Install the nftables package." || return 0
 	install_packages nftables
 }
@@ -345,8 +345,13 @@ update_home_setting() {
 		! in_image || ! is_container || options="$options container" # see proxy_check.h
 		;;
 	esac
+	[ "$check" = yes ] || schedule_restart "meshd-ingress@$net" # its routing rule depends on the port
 	ensure_setting home "${home_host:-localhost} $HOME_PORT$options"
-	[ "$check" = yes ] || restart "meshd-ingress@$net" # its routing rule depends on the server's port
+	refresh_ingress
+}
+
+refresh_ingress() {
+	! plan_refresh "meshd-ingress@$net" || restart_service "meshd-ingress@$net"
 }
 
 # --- The relay's Postfix instance ---
@@ -488,6 +493,7 @@ main() {
 		update_home_setting
 	fi
 	[ "$server_port" = 25 ] || require_best_mx_transport # still 25 only with --dry-run
+	refresh_ingress
 	ensure_mx_key
 	start_relay
 	[ "${is_exit:-no}" = no ] || set_up_exit # see exit.sh

@@ -31,8 +31,12 @@ if ! grep -qi '^[[:blank:]]*MaxTimeout' "$tinc/tinc.conf" &&
 	plan_change "Set \"MaxTimeout = 30\" in %s/tinc.conf so that tinc tries to reconnect at least every \
 		30 seconds." \
 		"$tinc"; then
+	mark_stale "tinc@$net"
 	add_line "$tinc/tinc.conf" "MaxTimeout = 30"
+fi
+if plan_refresh "tinc@$net"; then
 	systemctl reload "tinc@$net" || info "Could not reload tinc. Restart it manually."
+	mark_current "tinc@$net"
 fi
 
 finish

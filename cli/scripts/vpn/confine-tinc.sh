@@ -23,6 +23,8 @@ replace_line "$tinc/host-up" "$record" "[ ! -e \"$tinc/hosts/\$NODE\" ] || $reco
 
 tinc_needs_sandbox || exit 0
 install -D -m 644 "$share/vpn/tinc-sandbox.conf" "$tinc_drop_in.new"
+: >"$tinc_drop_in.pending"
 replace_file "$tinc_drop_in.new" "$tinc_drop_in"
 systemctl daemon-reload
 systemctl try-restart "tinc@$net"
+rm "$tinc_drop_in.pending"
