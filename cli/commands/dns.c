@@ -146,6 +146,18 @@ enum exit_status dns_print_table(const struct cli *cli)
 	return show(cli, &(struct request){.may_ask = cli_is_interactive(cli), .moving = ""}, render_dns);
 }
 
+/* Checks that `typed` names a friend. A domain is a natural guess at this argument, so explain that. */
+static bool check_exit_name(const struct config *config, const char *typed)
+{
+	if (strchr(typed, '.') == NULL)
+		return read_friend(config, typed) != NULL;
+	fail_as(ERROR_NOT_FOUND,
+	        _("To list the records for all your domains, run:\n"
+	          "  meshctl dns"),
+	        _("expected the name of an exit, not \"%s\""), typed);
+	return false;
+}
+
 /* Checks the exits' names, and reads the value of --move. Returns false after printing an error. */
 static bool read_arguments(const struct cli *cli, char moving[DOMAIN_LENGTH_MAX + 1])
 {
@@ -157,7 +169,7 @@ static bool read_arguments(const struct cli *cli, char moving[DOMAIN_LENGTH_MAX 
 		return true;
 	is_good = load_config(cli, &config);
 	for (unsigned i = 0; is_good && i < cli->argc; i++)
-		is_good = read_friend(&config, cli->argv[i]) != NULL;
+		is_good = check_exit_name(&config, cli->argv[i]);
 	if (domain != NULL && strcmp(domain, "all") == 0) {
 		memcpy(moving, "all", sizeof "all");
 	} else if (is_good && domain != NULL) {

@@ -46,6 +46,11 @@ def test_pool_cannot_be_added_as_domain(server):
     assert server.read("domains") == ""
 
 
+def test_dns_with_a_domain_points_to_the_list(server):
+    server.append("domains", "luz.example\n")
+    assert server.refuses("dns", "luz.example").endswith("\n  meshctl dns\n")
+
+
 def test_route_needs_a_friend(server):
     assert "no friend named rosa" in server.refuses("route", "add", "rosa.example", "rosa")
 
