@@ -156,6 +156,9 @@ class World:
     def _start_external(self):
         attach(self.external, "wan", EXTERNAL)
         self.external.write("/etc/resolv.conf", f"nameserver {RESOLVER}\n")
+        # A message that is being delivered during a reload returns to the incoming queue, which Postfix
+        # normally scans only every five minutes.
+        self.external.sh("postconf -F qmgr/unix/wakeup=3")
         self.external.sh(
             "postconf -e 'mydestination = outside.example, localhost' home_mailbox=Maildir/ "
             "queue_run_delay=3s minimal_backoff_time=3s maximal_backoff_time=6s "
