@@ -50,7 +50,8 @@ class Machine:
         self._holder, self.pid = holder, holder.pid  # keeps the namespaces alive
         sandbox.wait_until(f"{name} has its namespaces", self._has_namespaces, interval=0.01)
         self.run(f"{SCRIPTS}/boot.sh", self.directory, host)
-        login = f'#!/bin/sh\nexec {shlex.join(self._prefix())} "${{@:-bash}}"\n'
+        shell = f"[ $# -gt 0 ] || set -- 'PS1={name}# ' bash --norc"
+        login = f'#!/bin/sh\n{shell}\nexec {shlex.join(self._prefix())} "$@"\n'
         sandbox.write(f"{sandbox.SCRATCH}/at-{name}", login, 0o755)
         for hook in self.boot_hooks:
             hook(self)
