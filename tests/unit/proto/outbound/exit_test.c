@@ -4,6 +4,7 @@
  */
 #include "tests/unit/support/unit.h"
 
+#include "proto/core_state.h"
 #include "tests/unit/support/cluster.h"
 
 static struct exit_port_result port;
@@ -28,7 +29,7 @@ static void set_limit(unsigned limit)
 
 static const struct exit_report *report_at(enum node_index node)
 {
-	return core_view_member(cluster.nodes[node].core, cluster.nodes[EVA].person.key).exit;
+	return relay_status_exit(&cluster.nodes[node].core->relay_status, cluster.nodes[EVA].person.key);
 }
 
 /* SPEC 6.2 */
