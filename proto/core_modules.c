@@ -410,6 +410,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .relay_list = &core->relay_list,
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
+	        .published_pins = &core->published_pins,
 	        .auditor = &core->auditor,
 	        .unclaimed = &core->unclaimed,
 	        .zone = &core->zone,

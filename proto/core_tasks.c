@@ -344,12 +344,18 @@ static bool prepare_audit(struct core *core, struct bytes subject, struct job_re
 {
 	memcpy(request->own_label, key16_text(core->ctx.key).text, sizeof request->own_label);
 	memcpy(request->zone, subject.data, subject.length);
+	request->tls = domain_auditor_tls_request(
+	        &core->ctx, &core->members, mx_monitor_get(&core->mx_monitor, request->zone));
 	return true;
 }
 
 static bool finish_audit(struct core *core, const struct observation *seen, const struct job_result *result)
 {
-	return domain_auditor_on_result(&core->auditor, &core->ctx, subject_text(seen->subject), result);
+	bool has_answer =
+	        domain_auditor_on_result(&core->auditor, &core->ctx, subject_text(seen->subject), result);
+
+	published_pins_update(&core->published_pins, &core->ctx, &core->members, &core->auditor);
+	return has_answer;
 }
 
 static bool prepare_dnssec(struct core *core, struct bytes subject, struct job_request *request)

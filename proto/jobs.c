@@ -23,6 +23,8 @@ static const struct schema zone_schema = {SCHEMA(struct job_request, zone_fields
 static const struct field audit_request_fields[] = {
         DOMAIN_FIELD(struct job_request, zone),
         FIELD(FIELD_STRING, struct job_request, own_label, 0, .is_optional = true),
+        FIELD(FIELD_RECORD, struct job_request, tls, 0, .element = &tls_audit_request_schema,
+                .is_optional = true),
 };
 static const struct schema audit_request_schema = {SCHEMA(struct job_request, audit_request_fields)};
 

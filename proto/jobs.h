@@ -439,6 +439,7 @@ struct job_request {
 	struct roster_request roster;
 	struct alert_request alert;
 	struct pool_dnssec_request pool_dnssec;
+	struct tls_audit_request tls;
 	struct wire_zone unsigned_zone;
 	struct outage_notice_request outage;
 	char listed_address[QUEUED_ADDRESS_SIZE]; /* a sender or recipient, "@DOMAIN", or "" for all */

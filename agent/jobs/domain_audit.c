@@ -17,6 +17,7 @@
 #include "agent/jobs/job.h"
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/smtp/mx_host_probe.h"
+#include "agent/jobs/tls_audit.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
@@ -38,6 +39,7 @@ struct audit {
 	const char *domain;
 	const char *own_label; /* first label of our MX name (KEY16) */
 	const char *helo_name;
+	const struct job_request *request;
 	struct dns_zone zone;
 	ldns_pkt *ds_response; /* from the parent zone, or NULL */
 	struct domain_audit *found;
@@ -296,10 +298,10 @@ static bool add_addresses(
 /* Sets `host->tlsa`. Most hosts have no TLSA records, so a cheap query comes before the validation. */
 static void add_tlsa(struct dns_client *client, struct dns_zone *zone, struct audited_host *host)
 {
-	ldns_pkt *response = query_any(client, zone, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA);
+	ldns_pkt *response = query_any(client, zone, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA);
 
 	if (response == NULL || ldns_pkt_ancount(response) > 0)
-		host->tlsa = dns_validate_tlsa(client, zone, host->name);
+		host->tlsa = dns_validate_tlsa(client, zone, host->name, NULL);
 	if (host->tlsa.status == TLSA_UNVALIDATED)
 		host->reason = reason_about("TLSA", client->error);
 	ldns_pkt_free(response);
@@ -389,7 +391,7 @@ static void find_negative_ttl(struct audit *audit)
 	ldns_pkt_free(response);
 }
 
-/* Audits MX host `index`. The two indexes after the hosts run the remaining lookups alongside them. */
+/* Audits MX host `index`. The three indexes after the hosts run the remaining lookups alongside them. */
 static void run_lookup(void *context, unsigned index)
 {
 	struct audit *audit = context;
@@ -399,6 +401,8 @@ static void run_lookup(void *context, unsigned index)
 		audit_host(audit, &found->hosts[index]);
 	else if (index == found->host_count)
 		find_negative_ttl(audit);
+	else if (index == found->host_count + 1)
+		tls_audit_run(audit->client, audit->helo_name, audit->request, found);
 	else if (audit->client.settings->pool_count == 0 && audit->own_label[0] != '\0')
 		resolve_planned_host(audit);
 }
@@ -439,6 +443,7 @@ void job_domain_audit(
 	struct audit audit = {.domain = request->zone,
 	        .own_label = request->own_label,
 	        .helo_name = worker->helo_name.text,
+	        .request = request,
 	        .found = found};
 	bool has_answer = false, has_mx = false;
 
@@ -463,7 +468,7 @@ void job_domain_audit(
 			add_host(&audit, &found->servers[i].records[k]);
 	}
 	if (has_answer)
-		parallel_for(found->host_count + 2, run_lookup, &audit);
+		parallel_for(found->host_count + 3, run_lookup, &audit);
 	if (has_answer && !has_mx)
 		find_implicit_mx(&audit);
 	found->resolver_answers = !has_answer && resolver_has_mx(audit.client, audit.domain);

@@ -8,23 +8,39 @@
 #include "agent/jobs/dns/dane.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
+#include "proto/relay/key_rollover.h"
 #include "store/record_json.h"
 
 enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 
+struct key_route {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	char label[KEY_POOL_LENGTH + 1]; /* its member's KEY16 */
+};
+
+/* A name that holds up the rollover of the MX key. */
+struct key_obstacle {
+	char domain[DOMAIN_LENGTH_MAX + 1]; /* a routed domain, or our host name in a pool */
+	enum rollover_step step;
+	char record[sizeof(struct tlsa_text) + sizeof ". TLSA "]; /* the record that it needs, or "" */
+	char server[DNS_NAME_SIZE];                               /* a name server that lacks it, or "" */
+};
+
 /* Request and result fields for all tools. Each tool's schemas select the ones it uses. */
 struct call {
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	uint8_t pin[PIN_SIZE];
 	struct address address;
 	uint16_t port;
-	struct domain_list domains;
+	struct domain_list domains, pool_hosts;
+	struct key_route *routes;
+	unsigned route_count;
+	uint8_t pin[PIN_SIZE], next_pin[PIN_SIZE];
+	uint32_t key_age_s, published_s;
 
 	char **records;
-	struct address *lacking;
-	unsigned record_count, lacking_count;
-	bool has_tlsa;
-	uint32_t ttl_s;
+	struct key_obstacle *obstacles;
+	unsigned record_count, obstacle_count;
+	struct rollover rollover;
 	struct reason refusal;
 	struct address unvalidating;
 	char helo_name[DOMAIN_LENGTH_MAX + 1];
@@ -73,63 +89,157 @@ static int txt_lookup(const struct worker *worker, struct call *call)
 	return EXIT_SUCCESS;
 }
 
-/* --- tlsa-check --- */
+/* --- mx-key-check --- */
 
-static const struct field tlsa_request[] = {
-        DOMAIN_FIELD(struct call, domain),
+static const char *const rollover_steps[ROLLOVER_STEPS] = {
+        [ROLLOVER_READY] = "ready",
+        [ROLLOVER_CACHED] = "cached",
+        [ROLLOVER_POOL_LACKS] = "pool_lacks",
+        [ROLLOVER_TOO_NEW] = "too_new",
+        [ROLLOVER_UNCHECKED] = "unchecked",
+        [ROLLOVER_DOMAIN_LACKS] = "domain_lacks",
+};
+
+static const struct field obstacle_fields[] = {
+        DOMAIN_FIELD(struct key_obstacle, domain),
+        KEYWORD_FIELD(struct key_obstacle, step, rollover_steps),
+        FREE_TEXT_FIELD(struct key_obstacle, record),
+        FREE_TEXT_FIELD(struct key_obstacle, server),
+};
+static const struct schema obstacle_schema = {SCHEMA(struct key_obstacle, obstacle_fields)};
+
+static const struct field rollover_fields[] = {
+        KEYWORD_FIELD(struct rollover, step, rollover_steps),
+        FIELD(FIELD_UINT, struct rollover, ttl_s, UINT32_MAX),
+        FIELD(FIELD_UINT, struct rollover, wait_s, UINT32_MAX),
+};
+static const struct schema rollover_schema = {SCHEMA(struct rollover, rollover_fields)};
+
+static const struct field route_fields[] = {
+        DOMAIN_FIELD(struct key_route, domain),
+        FIELD(FIELD_STRING, struct key_route, label, 0),
+};
+static const struct schema route_schema = {SCHEMA(struct key_route, route_fields)};
+
+static const struct field mx_key_request[] = {
+        LIST_FIELD(struct call, routes, route_count, UINT_MAX, &route_schema),
+        FIELD(FIELD_NAMES, struct call, pool_hosts, 0, .check = domain_check),
         FIELD(FIELD_COPY, struct call, pin, 0),
+        FIELD(FIELD_COPY, struct call, next_pin, 0),
+        FIELD(FIELD_UINT, struct call, key_age_s, UINT32_MAX),
+        FIELD(FIELD_UINT, struct call, published_s, UINT32_MAX),
 };
-static const struct field tlsa_result[] = {
-        LIST_FIELD(struct call, lacking, lacking_count, UINT_MAX, &address_schema),
-        FLAG_FIELD(struct call, has_tlsa),
-        FIELD(FIELD_UINT, struct call, ttl_s, UINT32_MAX),
+static const struct field mx_key_result[] = {
+        RECORD_FIELD(struct call, rollover, &rollover_schema),
+        LIST_FIELD(struct call, obstacles, obstacle_count, UINT_MAX, &obstacle_schema),
 };
 
-/* Adds `server` to `call->lacking`, unless it serves the pin. Returns false if it does not answer. */
-static bool check_pin_at(struct dns_client *client, const struct address *server, struct call *call)
+/* Adds the answer of one name server to `survey`. Returns true if it has the next key. */
+static bool survey_server(struct dns_client *client, const struct address *server, const char *name,
+        const struct call *call, struct tlsa_survey *survey)
 {
-	struct tlsa_name owner = dns_tlsa_name(call->domain);
-	ldns_pkt *response = dns_query_server(client, server, DNS_TCP, owner.text, LDNS_RR_TYPE_TLSA);
+	ldns_pkt *response = dns_query_server(client, server, DNS_TCP, name, LDNS_RR_TYPE_TLSA);
 	struct tlsa_set set = {.count = 0};
-	bool has_answered;
 
 	if (response != NULL &&
 	        dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_CNAME) != NULL) {
 		ldns_pkt_free(response);
-		response = dns_query_uncached(client, owner.text, LDNS_RR_TYPE_TLSA);
+		response = dns_query_uncached(client, name, LDNS_RR_TYPE_TLSA);
 	}
-	has_answered = response != NULL && ldns_pkt_aa(response);
-	if (has_answered)
+	if (response != NULL && ldns_pkt_aa(response)) {
+		survey->has_answer = true;
 		set = dns_read_tlsa(response);
+	}
 	ldns_pkt_free(response);
-	call->has_tlsa |= set.count > 0 || set.has_others;
-	if (set.ttl_s > call->ttl_s)
-		call->ttl_s = set.ttl_s;
-	if (!tlsa_set_has(&set, call->pin))
-		*(struct address *)array_add(&call->lacking, &call->lacking_count, sizeof *server) = *server;
-	return has_answered;
+	survey->has_records |= set.count > 0 || set.has_others;
+	survey->has_present_key |= tlsa_set_has(&set, call->pin);
+	if (set.ttl_s > survey->ttl_s)
+		survey->ttl_s = set.ttl_s;
+	return tlsa_set_has(&set, call->next_pin);
 }
 
-static int tlsa_check(const struct worker *worker, struct call *call)
+/* Asks every name server of `host`. Stores the name of one that lacks the next key in `lacking`. */
+static struct tlsa_survey survey_host(
+        const struct worker *worker, const struct call *call, const char *host, char lacking[DNS_NAME_SIZE])
 {
+	struct tlsa_survey survey = {.has_answer = false};
 	struct dns_client client;
 	struct dns_zone zone;
-	bool has_answer = false;
 
 	dns_client_init(&client, worker->config, TLSA_TIMEOUT_MS);
-	if (!dns_find_zone(&client, call->domain, &zone))
-		return fail(reason_as_text(client.error).text);
+	if (!dns_find_zone(&client, host, &zone))
+		return survey;
 	for (unsigned i = 0; i < zone.server_count; i++) {
 		const struct dns_server *server = dns_zone_server(&client, &zone, i);
+		bool has_next_key = server->address_count > 0;
 
-		if (server->address_count == 0) /* unreachable, so the pin cannot be confirmed */
-			return fail(reason_as_text(reason_about(server->name, client.error)).text);
 		for (unsigned k = 0; k < server->address_count; k++) {
 			if (server->addresses[k].length == ADDRESS_V4_BYTES) /* we may have no IPv6 route */
-				has_answer |= check_pin_at(&client, &server->addresses[k], call);
+				has_next_key &= survey_server(&client, &server->addresses[k],
+				        tlsa_text(host, NULL).name, call, &survey);
 		}
+		survey.lacks_next_key |= !has_next_key;
+		if (!has_next_key)
+			memcpy(lacking, server->name, DNS_NAME_SIZE);
 	}
-	return has_answer ? EXIT_SUCCESS : fail(reason_as_text(client.error).text);
+	return survey;
+}
+
+/* Adds `host` to the result. It is NULL if the MX hosts of `domain` are unknown. */
+static void check_host(const struct worker *worker, struct call *call, enum rollover_name kind,
+        const char *domain, const char *host)
+{
+	struct key_obstacle obstacle = {.server = ""};
+	struct tlsa_survey survey = {.has_answer = false};
+
+	snprintf(obstacle.domain, sizeof obstacle.domain, "%s", domain);
+	if (host != NULL) {
+		struct tlsa_text text = tlsa_text(host, call->next_pin);
+
+		snprintf(obstacle.record, sizeof obstacle.record, "%s. TLSA %s", text.name, text.value);
+		survey = survey_host(worker, call, host, obstacle.server);
+	}
+	obstacle.step = rollover_add(&call->rollover, kind, survey);
+	if (obstacle.step != ROLLOVER_READY)
+		*(struct key_obstacle *)array_add(&call->obstacles, &call->obstacle_count, sizeof obstacle) =
+		        obstacle;
+}
+
+static void check_route(const struct worker *worker, struct call *call, struct key_route *route)
+{
+	const struct settings *settings = &worker->config->settings;
+	char *names[] = {route->domain};
+	const struct job_request request = {.type = JOB_MX_LOOKUP, .domains = {.names = names, .count = 1}};
+	struct job_result result = {.type = JOB_MX_LOOKUP};
+	bool has_answer;
+
+	job_mx_lookup(worker, &request, &result);
+	has_answer = result.mx.count == 1 && result.mx.answers->status == MX_LOOKUP_OK;
+	if (!has_answer)
+		check_host(worker, call, ROLLOVER_STATIC_MX, route->domain, NULL);
+	for (unsigned i = 0; has_answer && i < result.mx.answers->record_count; i++) {
+		const char *host = result.mx.answers->records[i].host;
+		uint8_t key[KEY16_SIZE];
+		bool is_static =
+		        key16_parse_label(host, key) && strcmp(key16_text(key).text, route->label) == 0;
+
+		if (dns_name_is_host(host) && !settings_is_pool_host(settings, host) &&
+		        !settings_member_name(settings, host, key))
+			check_host(worker, call, is_static ? ROLLOVER_STATIC_MX : ROLLOVER_OTHER_MX,
+			        route->domain, host);
+	}
+	job_result_fini(&result);
+}
+
+static int mx_key_check(const struct worker *worker, struct call *call)
+{
+	for (unsigned i = 0; i < call->route_count; i++)
+		check_route(worker, call, &call->routes[i]);
+	for (unsigned i = 0; i < call->pool_hosts.count; i++)
+		check_host(worker, call, ROLLOVER_POOL_HOST, call->pool_hosts.names[i],
+		        call->pool_hosts.names[i]);
+	rollover_finish(&call->rollover, call->key_age_s, call->published_s);
+	return EXIT_SUCCESS;
 }
 
 /* --- smtp-check --- */
@@ -203,7 +313,8 @@ static const struct script_tool tools[] = {
         {"helo-name", get_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
         {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
         {"dnssec-check", dnssec_check, {.size = sizeof(struct call)}, {SCHEMA(struct call, dnssec_result)}},
-        {"tlsa-check", tlsa_check, {SCHEMA(struct call, tlsa_request)}, {SCHEMA(struct call, tlsa_result)}},
+        {"mx-key-check", mx_key_check, {SCHEMA(struct call, mx_key_request)},
+                {SCHEMA(struct call, mx_key_result)}},
         {"smtp-check", smtp_check, {SCHEMA(struct call, smtp_request)}, {SCHEMA(struct call, smtp_result)}},
 };
 

@@ -6,8 +6,8 @@
  *   helo-name     {} -> {helo_name}: see helo_name_get().
  *   txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
  *   dnssec-check  {} -> {unvalidating}: see dns_test_validation().
- *   tlsa-check    {domain, pin} -> {lacking, has_tlsa, ttl_s}: IPv4 addresses of the name servers that do not
- *                 serve the TLSA record "3 1 1 PIN" for port 25 on that host, and whether it has any at all.
+ *   mx-key-check  {routes, pool_hosts, pin, next_pin, key_age_s, published_s} -> {rollover, obstacles}:
+ *                 whether the relay may switch to its next key (key_rollover.h), and which names prevent it.
  *   smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at
  *                 any of the domains, or "". Sends no message. Fails if the session cannot be completed.
  */

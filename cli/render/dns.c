@@ -34,8 +34,21 @@ static const struct code_text note_texts[] = {
                          "one TTL.")},
         {"dane", N_("Once you add TLSA records, you must update them before a relay or its key changes, or "
                     "senders that check DANE will defer your mail.")},
-        {"dane_unknown", N_("Caution: this machine cannot validate DNSSEC for {domain}. If the domain uses "
-                            "DANE, the new MX record would disable it, so fix validation first.")},
+        {"dane_unknown", N_("Don't add the MX record yet. This machine cannot validate DNSSEC for {domain}, "
+                            "and if the domain uses DANE, the record would disable it. Check the clock, and "
+                            "that the dns-root-data package is installed.")},
+        {"tlsa_value",
+                N_("{name} needs a TLSA record, in a signed zone, for that host's own certificate. Don't "
+                   "copy another record. Its value is \"3 1 1\" followed by the digest that this prints:\n"
+                   "  openssl x509 -in CERT_FILE -noout -pubkey |\n"
+                   "    openssl pkey -pubin -outform DER | sha256sum\n"
+                   "Renewals must then keep the key (certbot: --reuse-key).")},
+        {"tlsa_untested", N_("Could not check {name} against that host's certificate.")},
+        {"next_key", N_("{member} will change its TLS key once you add the new TLSA record. Keep the old one "
+                        "until it is marked \"remove\".")},
+        {"former_relay", N_("A former relay's TLSA record lets whoever has its key impersonate your MX.")},
+        {"mta_sts", N_("Senders that enforce MTA-STS can use a relay only if its own host name is in both "
+                       "the policy and the MX records.")},
         {"other_tlsa", N_("{name} has TLSA records that meshd cannot check. It only compares \"3 1 1\" "
                           "records with your relays' keys.")},
         {"appended", N_("Your DNS panel appends {origin} to every name, so the address ended up at "
@@ -259,7 +272,9 @@ static json_t *heading_new(const json_t *table)
 
 	if (find_by_field(rows, "state", "remove") != NULL)
 		return json_sprintf(_("DNS records for %s. Make the changes in this order."), zone);
-	if (find_by_field(rows, "state", "missing") != NULL || find_by_field(rows, "state", "change") != NULL)
+	if (find_by_field(rows, "state", "missing") != NULL ||
+	        find_by_field(rows, "state", "change") != NULL ||
+	        find_by_field(rows, "note", "tlsa_value") != NULL)
 		return json_sprintf(
 		        _("DNS records for %s. Make the changes in this order, and don't delete anything."),
 		        zone);

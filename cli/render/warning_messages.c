@@ -653,8 +653,28 @@ const struct message_template warning_templates[] = {
                 .remedy = N_("To see what to change in DNS, run:\n"
                              "  meshctl dns\n"
                              "If that host is in a pool, run:\n"
-                             "  meshctl dnssec\n"
-                             "Any other host needs a TLSA record at _25._tcp.{host} in a signed zone."),
+                             "  meshctl dnssec"),
+        },
+        {
+                .code = "tlsa_certificate_mismatch",
+                .headline = N_("an MX host for {domain} fails DANE"),
+                .text = N_("The TLSA records for {host} do not match the certificate that it presents."),
+                .quote = N_("The check failed with:"),
+                .impact = N_("Senders that check DANE do not deliver to that host."),
+                .remedy = N_("If a relay answers for that name, it needs the certificate that the records "
+                             "were made for. For a \"2 1 1\" record, the chain must include the pinned CA, "
+                             "as in Mailu's DANE-chain.pem. On the relay, run:\n"
+                             "  {remote}meshctl config set certificate KEY_FILE CHAIN_FILE\n"
+                             "If the certificate is the right one, add a record for it. To see how, run:\n"
+                             "  meshctl dns"),
+        },
+        {
+                .code = "tlsa_former_relay",
+                .headline = N_("{domain} still has a former relay's TLSA record"),
+                .text = N_("The TLSA records for {host} still include the key of your former relay at "
+                           "{address}. Whoever has that key can impersonate your MX, even to senders that "
+                           "check DANE."),
+                .remedy = dns_remedy,
         },
         {
                 .code = "no_path_to_publishers",

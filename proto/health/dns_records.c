@@ -7,6 +7,7 @@
 #include "proto/health/dnssec_findings.h"
 #include "proto/health/domain_findings.h"
 #include "proto/health/mx_plan.h"
+#include "proto/health/mx_tls.h"
 #include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
@@ -85,15 +86,13 @@ static void add_mx(struct builder *builder, const struct mx_step *step)
 	add(builder, (struct verdict){step->state, step->note}, builder->zone, "MX", value);
 }
 
+/* `pin` is NULL if we do not know the value. */
 static struct dns_record *add_tlsa(
-        struct builder *builder, struct verdict verdict, const char *host, const uint8_t pin[PIN_SIZE])
+        struct builder *builder, struct verdict verdict, const char *host, const uint8_t *pin)
 {
-	char name[TEXT_SIZE], value[sizeof "3 1 1 " + 2 * (size_t)PIN_SIZE] = "3 1 1 ";
+	const struct tlsa_text text = tlsa_text(host, pin);
 
-	snprintf(name, sizeof name, "_25._tcp.%s", host);
-	for (unsigned i = 0; i < PIN_SIZE; i++)
-		snprintf(value + strlen(value), sizeof "ff", "%02x", pin[i]);
-	return add(builder, verdict, name, "TLSA", value);
+	return add(builder, verdict, text.name, "TLSA", text.value);
 }
 
 /* --- The pins and addresses of a static MX --- */
@@ -122,6 +121,18 @@ static struct verdict judge_surplus(const struct builder *builder)
 	return plain(is_sure ? DNS_STATE_REMOVE : DNS_STATE_UNTESTED);
 }
 
+/* Adds the pin that the relay is waiting for before it changes its key (key_rollover.h). */
+static void add_next_pin(struct builder *builder, const char *host, const struct tlsa_set *published,
+        const struct member *relay)
+{
+	const struct mx_pins *pins = &relay->card.mx_pins;
+
+	if (relay->card.has_next_mx_key && pins->count > 1 && published->status == TLSA_VALIDATED &&
+	        !tlsa_set_has(published, pins->pins[1]))
+		add_tlsa(builder, (struct verdict){DNS_STATE_MISSING, "next_key"}, host, pins->pins[1])
+		        ->member = relay->key;
+}
+
 static void add_pins(struct builder *builder, const struct audited_host *host)
 {
 	const struct dane_answer *dane = dane_monitor_get(builder->inputs->dane, builder->zone);
@@ -132,7 +143,8 @@ static void add_pins(struct builder *builder, const struct audited_host *host)
 			return;
 		absent = (struct verdict){DNS_STATE_OPTIONAL, "dane"};
 	} else if (host->tlsa.has_others) {
-		absent = (struct verdict){DNS_STATE_UNTESTED, "other_tlsa"};
+		if (!mx_tls_fails_dane(&builder->entry->audit.tls, host->name))
+			absent = (struct verdict){DNS_STATE_UNTESTED, "other_tlsa"};
 	} else if (host->tlsa.status == TLSA_UNVALIDATED || host->status != MX_HOST_STATIC) {
 		absent = plain(DNS_STATE_UNTESTED);
 	}
@@ -144,6 +156,7 @@ static void add_pins(struct builder *builder, const struct audited_host *host)
 			add_tlsa(builder, tlsa_set_has(&host->tlsa, pin) ? plain(DNS_STATE_OK) : absent,
 			        host->name, pin)
 			        ->member = relay->relay->key;
+		add_next_pin(builder, host->name, &host->tlsa, relay->relay);
 	}
 }
 
@@ -161,7 +174,10 @@ static void add_other_pin(
 			add_tlsa(builder, plain(DNS_STATE_KEEP), host->name, pin)->member = relay->relay->key;
 		return;
 	}
-	add_tlsa(builder, judge_surplus(builder), host->name, pin);
+	if (mx_tls_former_relay(builder->inputs, host, pin) != NULL)
+		add_tlsa(builder, (struct verdict){DNS_STATE_REMOVE, "former_relay"}, host->name, pin);
+	else
+		add_tlsa(builder, judge_surplus(builder), host->name, pin);
 }
 
 static void add_addresses(struct builder *builder, const struct audited_host *host)
@@ -223,6 +239,33 @@ static void add_static_host(struct builder *builder, const struct audited_host *
 	for (unsigned i = 0; i < host->tlsa.count; i++)
 		add_other_pin(builder, host, host->tlsa.pins[i]);
 	builder->origin = origin;
+}
+
+/* --- The TLSA records of other MX hosts --- */
+
+/* These hosts present a certificate whose key may change on renewal, so we never suggest the key we saw. */
+static void add_host_tlsa(struct builder *builder, const struct tls_host *host)
+{
+	const struct audited_host *audited = audit_find_host(&builder->entry->audit, host->name);
+	bool needs_dane = host->is_mx && (host->tlsa.status == TLSA_VALIDATED ||
+	                                         mx_tls_uses_dane(builder->inputs, builder->zone));
+	struct verdict verdict = {DNS_STATE_LATER, "tlsa_value"};
+
+	if (audited != NULL && audited_host_is_static(audited))
+		return;
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const uint8_t *pin = static_mx_pin(&builder->relays[i]);
+
+		if (host->is_mx && pin != NULL && tlsa_set_has(&host->tlsa, pin))
+			add_next_pin(builder, host->name, &host->tlsa, builder->relays[i].relay);
+	}
+	needs_dane |=
+	        mx_tls_judge_host(builder->ctx, builder->inputs, builder->entry, host) == STS_HOST_NEEDS_TLSA;
+	if (!needs_dane || host->dane == DANE_CHECK_PASSED)
+		return;
+	if (host->dane == DANE_CHECK_NOT_RUN)
+		verdict = (struct verdict){DNS_STATE_UNTESTED, "tlsa_untested"};
+	add_tlsa(builder, verdict, host->name, NULL)->reason = &host->reason;
 }
 
 /* --- Outbound mail --- */
@@ -453,6 +496,8 @@ static void add_domain(struct builder *builder)
 		if (audited_host_is_static(&audit->hosts[i]) && mx_plan_uses(&plan, audit->hosts[i].name))
 			add_static_host(builder, &audit->hosts[i]);
 	}
+	for (unsigned i = 0; i < audit->tls.host_count; i++)
+		add_host_tlsa(builder, &audit->tls.hosts[i]);
 	builder->purpose = DNS_FOR_EXIT_NAME;
 	for (unsigned i = 0; i < builder->inputs->exits->count; i++)
 		add_exit_name(builder, &builder->inputs->exits->targets[i]);

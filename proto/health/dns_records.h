@@ -27,7 +27,7 @@ struct dns_record {
 	const char *origin; /* the DNS zone that has to be edited; borrowed */
 	char *name;         /* fully qualified, without the final dot; for PTR, the address */
 	const char *type;   /* such as "MX"; static storage */
-	char *value;        /* as in a zone file, but TXT is one unquoted string; may be "" if untested */
+	char *value;        /* as in a zone file, but TXT is one unquoted string; "" if unknown */
 	enum dns_state state;
 	enum dns_purpose purpose;
 	const char *note;            /* a keyword that explains the state, or NULL; static storage */

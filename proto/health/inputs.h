@@ -19,6 +19,7 @@
 #include "proto/monitors/domain_auditor.h"
 #include "proto/monitors/exit_monitor.h"
 #include "proto/monitors/former_friends.h"
+#include "proto/monitors/published_pins.h"
 #include "proto/monitors/unclaimed_domains.h"
 #include "proto/outbound/exit_port.h"
 #include "proto/pool/zone_publisher.h"
@@ -66,6 +67,7 @@ struct health_inputs {
 	const struct delegation *delegation;
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;
+	const struct published_pins *published_pins;
 	const struct domain_auditor *auditor;
 	const struct unclaimed_domains *unclaimed;
 	const struct reachability *reachability;

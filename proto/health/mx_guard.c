@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "proto/health/mx_tls.h"
+
 static bool pool_is_signed(const struct context *ctx, const struct health_inputs *inputs)
 {
 	return ctx->settings->pool_count > 0 &&
@@ -30,7 +32,9 @@ struct finding mx_guard_before_change(
 	if (dane_find_host(dane, true) != NULL && ctx->settings->pool_count > 0 &&
 	        !pool_is_signed(ctx, inputs))
 		return plain_finding(FINDING_MX_WOULD_LOSE_DANE);
-	return finding_make(mx->sts == STS_RECORD_PRESENT ? FINDING_MX_STS_POLICY : FINDING_NONE, NULL, NULL);
+	if (mx->sts == STS_RECORD_PRESENT && !mx_tls_policy_permits_relays(ctx, inputs, mx->domain))
+		return plain_finding(FINDING_MX_STS_POLICY);
+	return plain_finding(FINDING_NONE);
 }
 
 /* Returns true if the first label of `host` ends in "-KEY8" for `key` (SPEC 3.4). */

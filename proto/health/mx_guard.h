@@ -3,8 +3,6 @@
  * Checks a local domain's MX records against DANE and MTA-STS requirements (SPEC 9.9). path_check.c calls
  * this before advising the operator to add our MX record, and again once the record exists.
  *
- * meshd knows only whether a domain announces an MTA-STS policy. `meshctl doctor` fetches the policy itself.
- *
  * No I/O, clock or global state.
  */
 #pragma once
@@ -23,8 +21,7 @@ struct finding mx_guard_after_change(const struct context *ctx, const struct mem
 
 /*
  * Returns true if adding our MX could end the domain's DANE protection, but no validated lookup has shown
- * whether it has any. Callers only add a caveat and do not wait: behind a resolver without DNSSEC, no lookup
- * would ever validate.
+ * whether it has any.
  */
 bool mx_guard_may_miss_dane(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);

@@ -3,6 +3,7 @@
 
 #include "proto/health/domain_findings.h"
 #include "proto/health/mx_guard.h"
+#include "proto/health/mx_tls.h"
 
 enum {
 	PRIMARY_PREFERENCE = 5,
@@ -170,11 +171,11 @@ static void add_new_record(struct planner *planner)
 		note = "ask";
 	} else if (!lacks_only_our_record(&check->diagnosis) || !planner->zone->has_answered) {
 		note = lacks_only_our_record(&check->diagnosis) ? "testing" : "blocked";
+	} else if (mx_guard_may_miss_dane(planner->ctx, planner->inputs, check->domain)) {
+		note = "dane_unknown";
 	} else {
 		plan->is_due = true;
 		state = DNS_STATE_MISSING;
-		if (mx_guard_may_miss_dane(planner->ctx, planner->inputs, check->domain))
-			note = "dane_unknown";
 	}
 	/* The first MX record ends deliveries to the domain's own address, so that needs one too. */
 	if (plan->is_due && planner->audit->is_own_implicit_mx)
@@ -209,6 +210,63 @@ static void add_own_record(struct planner *planner, const struct mx_record *reco
 	else if (is_behind && !planner->is_moving && !may_go_elsewhere(planner))
 		note = "backup_only";
 	add(planner, DNS_STATE_OK, note, record->preference, record->host);
+}
+
+/* --- Our relays' own host names, for MTA-STS --- */
+
+/* Returns the preference that our own record has, or is about to get. */
+static unsigned own_preference(const struct planner *planner)
+{
+	unsigned published = first_preference(planner, ROLE_OURS);
+
+	if (!planner->plan.is_published)
+		return new_preference(planner);
+	return can_move(planner) && published >= first_preference(planner, ROLES_OLD)
+	               ? leading_preference(planner)
+	               : published;
+}
+
+/* Ranks a relay ahead of our own name, which no policy permits, but never past another server. */
+static unsigned relay_preference(const struct planner *planner)
+{
+	unsigned own = own_preference(planner), wanted = own * 4 / 5;
+
+	for (unsigned i = 0; i < planner->zone->record_count; i++) {
+		unsigned other = planner->zone->records[i].preference;
+
+		if ((planner->roles[i] & ROLES_OLD) != 0 && other >= wanted && other <= own)
+			return own;
+	}
+	return wanted;
+}
+
+static bool has_record(const struct planner *planner, const char *host)
+{
+	for (unsigned i = 0; i < planner->zone->record_count; i++) {
+		if (strcmp(planner->zone->records[i].host, host) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Adds a record for each relay that the policy permits. It needs the same consent as our own record. */
+static void add_policy_hosts(struct planner *planner)
+{
+	const struct audited_domain *entry =
+	        domain_auditor_get(planner->inputs->auditor, planner->check->domain);
+	bool has_own_record = planner->plan.is_published || planner->plan.is_due;
+	bool has_consent = planner->is_moving || !may_go_elsewhere(planner) ||
+	                   first_preference(planner, ROLE_OURS) < first_preference(planner, ROLES_ELSEWHERE);
+
+	for (unsigned i = 0; i < entry->audit.tls.host_count && planner->zone->has_answered; i++) {
+		const struct tls_host *host = &entry->audit.tls.hosts[i];
+		enum sts_host verdict = mx_tls_judge_host(planner->ctx, planner->inputs, entry, host);
+		bool is_due = verdict == STS_HOST_READY && has_own_record && has_consent;
+
+		if (verdict != STS_HOST_UNUSABLE && !has_record(planner, host->name))
+			add(planner, is_due ? DNS_STATE_MISSING : DNS_STATE_LATER, "mta_sts",
+			        relay_preference(planner), host->name);
+	}
 }
 
 /* --- Other records --- */
@@ -248,7 +306,9 @@ static struct mx_step judge_after_move(
 
 	if (host->status == MX_HOST_REFUSES)
 		return step_of(DNS_STATE_REMOVE, may_pass_spf_as_mx(planner, host) ? "loses_spf" : NULL);
-	if (mx == NULL || mx->sts != STS_RECORD_ABSENT) /* the MTA-STS policy may allow no other host */
+	/* The MTA-STS policy may allow no other host. */
+	if (mx == NULL ||
+	        (mx->sts != STS_RECORD_ABSENT && !mx_tls_policy_omits(&planner->audit->tls, host->name)))
 		return step_of(DNS_STATE_KEEP, NULL);
 	if (record->preference <= first_preference(planner, ROLE_OURS) || !have_caches_expired(planner))
 		return step_of(DNS_STATE_KEEP, "old_mx");
@@ -280,6 +340,10 @@ static struct mx_step judge_other(
 	        (diagnosis->is_removable ||
 	                (role == ROLE_RELAY && diagnosis->code == FINDING_MX_HOST_HARMFUL)))
 		return step_of(DNS_STATE_REMOVE, NULL);
+	/* A name in the pool may pass to another member, so it stays only while the policy needs it. */
+	if (role == ROLE_RELAY && settings_is_pool_host(planner->ctx->settings, record->host) &&
+	        mx_tls_policy_omits(&planner->audit->tls, record->host))
+		return step_of(DNS_STATE_REMOVE, "mta_sts");
 	if (role == ROLE_RELAY)
 		return step_of(DNS_STATE_KEEP, NULL);
 	if (can_move(planner) && host != NULL)
@@ -297,6 +361,10 @@ static void add_other_record(struct planner *planner, const struct mx_record *re
 	if (step.state == DNS_STATE_KEEP && record->preference == 0 && (role & ROLES_OLD) != 0 &&
 	        can_move(planner))
 		add(planner, DNS_STATE_CHANGE, step.note, 1, record->host); /* nothing ranks ahead of 0 */
+	else if (step.state == DNS_STATE_KEEP && role == ROLE_RELAY && can_move(planner) &&
+	         record->preference >= first_preference(planner, ROLES_OLD) &&
+	         record->preference > relay_preference(planner))
+		add(planner, DNS_STATE_CHANGE, NULL, relay_preference(planner), record->host);
 	else
 		add(planner, step.state, step.note, record->preference, record->host);
 }
@@ -329,6 +397,7 @@ struct mx_plan mx_plan_make(const struct context *ctx, const struct health_input
 		if (planner.roles[i] == ROLE_OURS)
 			add_own_record(&planner, &zone->records[i]);
 	}
+	add_policy_hosts(&planner);
 	for (unsigned i = 0; i < zone->record_count; i++) {
 		if (planner.roles[i] != ROLE_OURS)
 			add_other_record(&planner, &zone->records[i], planner.roles[i]);

@@ -26,7 +26,7 @@ struct mx_plan {
 	bool is_due;                 /* the record for `own_host` can be added now */
 	bool awaits_answer;          /* it is held back until the operator asks for a move */
 	bool lacks_this_server;      /* we are published, and no MX host can be the mail server itself */
-	struct mx_step steps[MX_RECORDS_MAX + 2]; /* in a safe order: at most two new, then the published */
+	struct mx_step steps[MX_RECORDS_MAX + 2 + TLS_HOSTS_MAX]; /* in a safe order: additions first */
 	unsigned count;
 };
 

@@ -12,6 +12,7 @@
 #include "proto/health/friend_removal_warnings.h"
 #include "proto/health/home_findings.h"
 #include "proto/health/lost_relays.h"
+#include "proto/health/mx_tls.h"
 #include "proto/health/outbound.h"
 #include "proto/health/pool_warnings.h"
 #include "proto/health/static_mx.h"
@@ -645,6 +646,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 		check_public_address(&scan);
 	check_domain_dns(&scan);
 	static_mx_warnings_add(&scan);
+	mx_tls_warnings_add(&scan);
 	pool_warnings_add(&scan);
 	dnssec_warnings_add(&scan);
 	check_friends(&scan);

@@ -39,20 +39,6 @@ static const struct field audited_server_fields[] = {
 };
 static const struct schema audited_server_schema = {SCHEMA(struct audited_server, audited_server_fields)};
 
-static const char *const tlsa_statuses[TLSA_STATUSES] = {
-        [TLSA_NONE] = "none",
-        [TLSA_UNVALIDATED] = "unvalidated",
-        [TLSA_VALIDATED] = "validated",
-};
-
-static const struct field tlsa_set_fields[] = {
-        KEYWORD_FIELD(struct tlsa_set, status, tlsa_statuses),
-        ARRAY_FIELD(struct tlsa_set, pins, count, TLSA_PINS_MAX, &pin_schema),
-        FLAG_FIELD(struct tlsa_set, has_others),
-        FIELD(FIELD_UINT, struct tlsa_set, ttl_s, UINT32_MAX),
-};
-static const struct schema tlsa_set_schema = {SCHEMA(struct tlsa_set, tlsa_set_fields)};
-
 static const struct field audited_host_fields[] = {
         FIELD(FIELD_STRING, struct audited_host, name, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct audited_host, preference, UINT16_MAX),
@@ -74,6 +60,7 @@ static const struct field domain_audit_fields[] = {
         FLAG_FIELD(struct domain_audit, resolver_answers),
         LIST_FIELD(struct domain_audit, servers, server_count, UINT_MAX, &audited_server_schema),
         LIST_FIELD(struct domain_audit, hosts, host_count, UINT_MAX, &audited_host_schema),
+        FIELD(FIELD_RECORD, struct domain_audit, tls, 0, .element = &tls_audit_schema, .is_optional = true),
         FIELD(FIELD_FLAG, struct domain_audit, is_own_implicit_mx, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct domain_audit, is_unregistered, 0, .is_optional = true),
         RECORD_FIELD(struct domain_audit, planned, &audited_host_schema),
@@ -87,15 +74,6 @@ bool audited_host_has(const struct audited_host *host, const struct address *add
 {
 	for (unsigned i = 0; i < host->address_count; i++) {
 		if (address_compare(&host->addresses[i], address) == 0)
-			return true;
-	}
-	return false;
-}
-
-bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
-{
-	for (unsigned i = 0; i < set->count; i++) {
-		if (memcmp(set->pins[i], pin, PIN_SIZE) == 0)
 			return true;
 	}
 	return false;

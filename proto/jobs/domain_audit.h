@@ -6,6 +6,7 @@
 #pragma once
 
 #include "proto/jobs/dnssec.h"
+#include "proto/jobs/tls_audit.h"
 #include "proto/types/address.h"
 #include "proto/types/mx_record.h"
 #include "proto/util/reason.h"
@@ -17,27 +18,7 @@ enum {
 	 * One more than our relays can have (8 relays, 2 families), so truncation cannot hide a wrong answer.
 	 */
 	AUDIT_ADDRESSES_MAX = 17,
-	TLSA_PINS_MAX = 2 * CARD_SELECTED_MAX, /* enough for all relays to rotate their keys at once */
 };
-
-enum tlsa_status {
-	TLSA_NONE,        /* no records, or unsigned ones, which senders ignore */
-	TLSA_UNVALIDATED, /* the lookup failed, or its answer did not validate */
-	TLSA_VALIDATED,
-	TLSA_STATUSES
-};
-
-/* A host's TLSA records for port 25. The other fields are zero unless `status` is TLSA_VALIDATED. */
-struct tlsa_set {
-	enum tlsa_status status;
-	uint8_t pins[TLSA_PINS_MAX][PIN_SIZE]; /* from the "3 1 1" records */
-	unsigned count;
-	bool has_others; /* there are more records, which we cannot compare with a key */
-	uint32_t ttl_s;
-};
-
-/* Returns true if `set` has the record "3 1 1 PIN". */
-bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE]);
 
 /* The answer from one of the domain's name servers. */
 struct audited_server {
@@ -112,6 +93,7 @@ struct domain_audit {
 	unsigned server_count;
 	struct audited_host *hosts; /* owned */
 	unsigned host_count;
+	struct tls_audit tls;
 	/* KEY16.DOMAIN, if we have no pool and no MX record points there yet. Otherwise the name is "". */
 	struct audited_host planned;
 	uint32_t negative_ttl_s; /* how long resolvers may cache the absence of a name in the zone */

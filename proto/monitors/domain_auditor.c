@@ -67,12 +67,14 @@ static void refresh_on_mx_change(
         struct audited_domain *entry, const struct context *ctx, const struct mx_status *mx)
 {
 	bool was_known = entry->mx.verdict != MX_VERDICT_UNKNOWN || entry->mx.last_lookup != MX_LOOKUP_OK;
+	bool has_changed = mx->last_lookup != entry->mx.last_lookup || mx->verdict != entry->mx.verdict ||
+	                   mx->record_count != entry->mx.record_count ||
+	                   strcmp(mx->host, entry->mx.host.text) != 0;
+	bool has_sts_record = mx->sts == STS_RECORD_PRESENT;
 
-	if (was_known && (mx->last_lookup != entry->mx.last_lookup || mx->verdict != entry->mx.verdict ||
-	                         mx->record_count != entry->mx.record_count ||
-	                         strcmp(mx->host, entry->mx.host.text) != 0))
+	if ((was_known && has_changed) || has_sts_record != entry->mx.has_sts_record)
 		task_refresh(ctx, JOB_DOMAIN_AUDIT, text_bytes(entry->domain));
-	entry->mx = (struct mx_summary){mx->last_lookup, mx->verdict, mx->record_count, {""}};
+	entry->mx = (struct mx_summary){mx->last_lookup, mx->verdict, mx->record_count, {""}, has_sts_record};
 	snprintf(entry->mx.host.text, sizeof entry->mx.host.text, "%s", mx->host);
 }
 
@@ -87,6 +89,24 @@ void domain_auditor_run(
 		if (mx != NULL)
 			refresh_on_mx_change(&auditor->list[i], ctx, mx);
 	}
+}
+
+struct tls_audit_request domain_auditor_tls_request(
+        const struct context *ctx, const struct members *members, const struct mx_status *mx)
+{
+	struct tls_audit_request request = {.has_sts_record = mx != NULL && mx->sts == STS_RECORD_PRESENT};
+	struct bytes selected = members->self->card.selected;
+
+	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+		const struct member *relay = members_find16(members, selected.data + offset);
+		const struct friend *friend =
+		        relay != NULL ? settings_friend(ctx->settings, relay->key) : NULL;
+
+		if (friend != NULL)
+			request.relays[request.relay_count++] = (struct tls_relay){relay->public[FAMILY_IPV4],
+			        relay->public[FAMILY_IPV6], friend->endpoint.address};
+	}
+	return request;
 }
 
 static bool has_answer(const struct domain_audit *audit)

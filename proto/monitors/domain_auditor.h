@@ -19,6 +19,7 @@ struct mx_summary {
 	enum mx_verdict verdict;
 	unsigned record_count;
 	struct domain_name host;
+	bool has_sts_record;
 };
 
 struct audited_domain {
@@ -52,6 +53,10 @@ bool domain_auditor_lists(
 /* Reacts to changes in the settings and in `mx_monitor`. */
 void domain_auditor_run(
         struct domain_auditor *auditor, const struct context *ctx, const struct mx_monitor *mx_monitor);
+
+/* Returns the TLS part of the request to audit the domain of `mx`, which may be NULL. */
+struct tls_audit_request domain_auditor_tls_request(
+        const struct context *ctx, const struct members *members, const struct mx_status *mx);
 
 /* Stores the audit of `domain`. Returns false if no name server answered or a static MX has no address. */
 bool domain_auditor_on_result(struct domain_auditor *auditor, const struct context *ctx, const char *domain,

@@ -121,17 +121,53 @@ def test_new_serial_is_current_time_or_exceeds_known_serials(net, job):
     assert [sign(serial)["serial"] - began_s for serial in (1, began_s + 6000)] == [5001, 6001]
 
 
-def test_tlsa_check_lists_servers_missing_pin(net, job):
-    tlsa = "".join(
-        f"_25._tcp.a TLSA {rest}\n" for rest in (f"3 1 1 {'ab' * 32}", f"3 1 2 {'cd' * 32}", "3 1 1 ef")
-    )
-    host(net, {ONE: f"a A {ONE}\n{tlsa}", TWO: f"a A {ONE}", CLOSED: None, LOCAL6: f"a A {ONE}"})
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32)["lacking"] == [TWO, CLOSED]
-    assert job("tlsa-check", domain=f"a.{DOMAIN}", pin="cd" * 32)["lacking"] == [ONE, TWO, CLOSED]
-    assert job("tlsa-check", domain="a.nowhere", pin="ab" * 32) == "no-name-servers\n"
-    assert job("tlsa-check", domain=DOMAIN) == job("txt-lookup", domain="a b") == "malformed request\n"
-    host(net, {ONE: f"a A {ONE}\n{tlsa}"}, parent="luz NS lost.luz")
-    assert "no-address" in job("tlsa-check", domain=f"a.{DOMAIN}", pin="ab" * 32)
+# --- Changing a relay's key ---
+
+PIN, NEXT_PIN = "ab" * 32, "cd" * 32
+LABEL = MEMBER_NAME.partition(".")[0]
+
+
+@pytest.fixture
+def rollover(job):
+    """Returns a function that returns the step that the new key is at."""
+
+    def run(**changes):
+        request = {"routes": [{"domain": DOMAIN, "label": LABEL}], "pool_hosts": []}
+        request |= {"pin": PIN, "next_pin": NEXT_PIN, "key_age_s": 3600, "published_s": TTL_S}
+        return job("mx-key-check", **request | changes)["rollover"]["step"]
+
+    return run
+
+
+def pinned_mx(name, *pins):
+    return f"@ MX 10 {name}\n" + "".join(f"_25._tcp.{name} TLSA 3 1 1 {pin}\n" for pin in pins)
+
+
+@pytest.mark.parametrize("name", [LABEL, "mail"])
+def test_key_waits_for_every_name_server_and_for_caches(net, rollover, name):
+    """SPEC 8.7, 9.10"""
+    old, both = pinned_mx(name, PIN), pinned_mx(name, PIN, NEXT_PIN)
+    for third in (old, f"{old}_25._tcp.{name} TLSA 3 1 2 {NEXT_PIN}", None):
+        host(net, {ONE: both, TWO: both, THREE: third})
+        assert rollover() == "domain_lacks"
+    host(net, {ONE: both, TWO: both}, parent="luz NS lost.luz")
+    assert rollover() == "domain_lacks"
+    host(net, {ONE: both, TWO: both})
+    assert rollover(key_age_s=3599, published_s=0) == "too_new"
+    assert rollover(published_s=TTL_S - 1) == "cached"
+    assert rollover() == "ready"
+
+
+def test_key_waits_only_for_names_that_may_pin_it(net, rollover):
+    host(net, {ONE: pinned_mx(LABEL) + pinned_mx("provider", "ef" * 32) + pinned_mx("a.nowhere.")})
+    assert rollover(published_s=0) == "ready"
+    assert rollover(pool_hosts=[f"ana.{DOMAIN}"]) == rollover(pool_hosts=["a.nowhere"]) == "pool_lacks"
+    for net.tamper[ONE] in (failing("TLSA"), failing("MX")):
+        assert rollover() == "unchecked"
+
+
+def test_tools_reject_malformed_requests(job):
+    assert job("mx-key-check", pin=PIN) == job("txt-lookup", domain="a b") == "malformed request\n"
 
 
 # --- DNSSEC ---

@@ -8,12 +8,12 @@ import re
 
 import pytest
 
-from tests.support import dns_table, dnssec, schema
+from tests.support import acme, dns_table, dnssec, mta_sts, schema
 from tests.support.community import SECONDS, Community, finding_names
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, POOL, PUBLIC_NETWORK, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=180), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=220), pytest.mark.ordered]
 
 NAMES = ("ana", "luz")
 LUZ = "luz.example"
@@ -206,11 +206,50 @@ def assert_verified(community):
     community.mail.wait(send_through_ana(community, "Verified TLS connection.*status=sent"))
 
 
-def test_dane_domain_needs_one_visit_and_no_pool(community):
-    """The wildcard must not pass for the new host's address."""
+def passes_dane(community, host):
+    """Returns whether Postfix's own client verifies the host, with empty caches."""
+    community.registrar.sh("systemctl restart unbound")
+    return "Verified TLS" in community.external.sh(f"posttls-finger -c -l dane-only '[{host}]'", check=False)
+
+
+def set_certificate(machine, key, chain):
+    machine.sh(f"meshctl config set certificate {key} {chain}")
+    machine.sh("meshctl relay-config")  # as the timer does
+
+
+def tlsa_digest(community, machine, certificate):
+    """Runs the command that `meshctl dns` gives for computing a TLSA value."""
+    command = re.search(r"openssl x509 .*?sha256sum", community["luz"].sh("meshctl dns"), re.S)[0]
+    return machine.sh(command.replace("CERT_FILE", certificate)).split()[0]
+
+
+@pytest.mark.remedy("tlsa_certificate_mismatch")
+def test_old_mx_that_pins_its_ca_needs_the_whole_chain(community):
+    """Mailu publishes such a record, and its fullchain.pem lacks the root."""
+    luz, host = community["luz"], f"mail.{LUZ}"
     dnssec.sign_world(community)
     dnssec.make_postfix_check_dane(community.external)
-    old = (f"_25._tcp.mail TLSA 3 0 1 {'ab' * 32}", f"* A {community['ana'].public}")
+    create = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    luz.sh(
+        f"cd /etc/ssl; {create} -subj /CN=root -keyout root.key -out root.pem; "
+        f"{create} -subj /CN={host} -addext subjectAltName=DNS:{host} -addext basicConstraints=CA:FALSE "
+        "-CA root.pem -CAkey root.key -keyout mail.key -out mail.pem; cat mail.pem root.pem >chain.pem"
+    )
+    root = luz.sh("openssl x509 -in /etc/ssl/root.pem -outform DER | sha256sum").split()[0]
+    set_records(community, "luz", f"_25._tcp.mail TLSA 2 0 1 {root}", has_old_mx=True)
+    set_certificate(luz, "/etc/ssl/mail.key", "/etc/ssl/mail.pem")
+    remedy = check_for(community, "luz", "tlsa_certificate_mismatch")["remedy"]
+    assert not passes_dane(community, host)
+    assert "Failed: The relay's certificate" in luz.sh("meshctl setup relay --yes")
+    assert "meshctl config set certificate" in remedy
+    set_certificate(luz, "/etc/ssl/mail.key", "/etc/ssl/chain.pem")
+    check_until(community, "luz", lambda findings: "tlsa_certificate_mismatch" not in str(findings))
+    assert passes_dane(community, host)
+
+
+def test_dane_domain_needs_one_visit_and_no_pool(community):
+    """The wildcard must not pass for the new host's address."""
+    old = (re.search("_25._tcp.mail .*", community.zones[LUZ])[0], f"* A {community['ana'].public}")
     set_records(community, "luz", *old, has_old_mx=True)
     check_for(community, "luz", "mx_elsewhere")
     schema.check("dns", community["luz"].sh("meshctl --json dns"))
@@ -221,10 +260,48 @@ def test_dane_domain_needs_one_visit_and_no_pool(community):
     assert_verified(community)
 
 
+@pytest.mark.remedy("tlsa_former_relay")
+def test_former_relays_pin_is_reported_even_after_a_restart(community):
+    zone = community.zones[LUZ]
+    community.run("luz", "meshctl friend deny ana")
+    community.set_zone(LUZ, re.sub(f".* A {community['ana'].public}\n", "", zone))
+    community["luz"].sh(f"systemctl restart meshd@{NET}")
+    assert check_for(community, "luz", "tlsa_former_relay")["address"] == community["ana"].public
+    assert follow_table(community) == ["remove TLSA", "keep MX"]
+    check_until(community, "luz", lambda findings: "tlsa_" not in str(findings))
+    assert passes_dane(community, static_host(community, "luz"))
+    community.run("luz", "meshctl friend allow ana")
+    community.set_zone(LUZ, zone)
+    check_until_green(community, "luz")
+
+
+def test_relay_in_the_mta_sts_policy_gets_its_mx_once_dane_passes(community):
+    """luz cannot connect to port 25 on the Internet, and first copies the wrong TLSA record."""
+    ana, luz, zone, host = community["ana"], community["luz"], community.zones[LUZ], f"vps.{LUZ}"
+    luz.sh(f"ip rule add to {ana.public} dport 25 prohibit")
+    acme.trust(luz, acme.create_web_certificate(ana, "/etc/vps", host))
+    set_certificate(ana, "/etc/vps/key", "/etc/vps/cert")
+    mta_sts.start_policy_server(luz, LUZ, luz)
+    luz.write(mta_sts.POLICY, f"version: STSv1\nmode: enforce\nmx: mail.{LUZ}\nmx: {host}\nmax_age: 600\n")
+    community.add_records(
+        LUZ, f"vps A {ana.public}", f"mta-sts A {luz.public}", '_mta-sts TXT "v=STSv1; id=1"'
+    )
+    waiting = ["later TLSA", "later MX", "keep MX"]
+    wait_until("the MX waits for its TLSA record", lambda: follow_table(community) == waiting, SECONDS)
+    community.add_records(LUZ, *(f"_25._tcp.vps {each}" for each in re.findall("TLSA 3 1 1 .*", zone)))
+    assert follow_table(community) == waiting and not passes_dane(community, host)
+    community.add_records(LUZ, f"_25._tcp.vps TLSA 3 1 1 {tlsa_digest(community, ana, '/etc/vps/cert')}")
+    assert follow_table(community) == ["missing MX", "keep MX"]
+    community.mail.wait(send_through_ana(community, f"Verified TLS connection established to {host}.*=sent"))
+    luz.sh(f"ip rule delete to {ana.public} dport 25 prohibit")
+    community.set_zone(LUZ, zone)
+
+
 def test_key_rotation_waits_for_the_tlsa_record(community):
     ana, command = community["ana"], "meshctl setup mx-key --yes"
     community.set_zone(LUZ, community.zones[LUZ].replace(" TLSA", " 600 TLSA"))
     (record,) = re.findall(r"^  (\S+ TLSA .*)", ana.sh(command), re.M)
+    wait_until("luz's list has the same record", lambda: listed(community, "luz", "missing") == {record})
     ana.sh(f"touch -d '-61 min' /etc/meshd/{NET}/mx-next.pem")
     refusal = ana.sh(f"! {command} 2>&1")
     assert record in refusal and "ana.example" not in refusal

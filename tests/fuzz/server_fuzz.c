@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "agent/jobs/smtp/alert_message.h"
+#include "agent/jobs/tls_audit.h"
 #include "agent/net/xfr_response.h"
 #include "proto/wire/smtp_reply.h"
 #include "tests/fuzz/fuzz.h"
@@ -74,9 +75,23 @@ static void fuzz_dns_tools(struct bytes input)
 	const struct servers servers = {.dns_responses = input};
 
 	network_run_tool(&servers, "txt-lookup", "{\"domain\": \"luz.test\"}");
-	network_run_tool(&servers, "tlsa-check",
-	        "{\"domain\": \"luz.test\", \"pin\": "
-	        "\"abababababababababababababababababababababababababababababababab\"}");
+	network_run_tool(&servers, "mx-key-check",
+	        "{\"routes\": [], \"pool_hosts\": [\"luz.test\"], \"key_age_s\": 0, \"published_s\": 0, "
+	        "\"pin\": \"cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd\", "
+	        "\"next_pin\": \"abababababababababababababababababababababababababababababababab\"}");
+}
+
+static void fuzz_sts_policy(struct bytes input)
+{
+	struct tls_audit tls = {.host_count = 0};
+	char *text = fuzz_string(input);
+
+	tls_audit_read_policy(&tls, text);
+	INVARIANT(tls.host_count <= TLS_HOSTS_MAX);
+	for (unsigned i = 0; i < tls.host_count; i++)
+		INVARIANT(fuzz_is_printable(tls.hosts[i].name, ""));
+	free(tls.hosts);
+	free(text);
 }
 
 /* --- DNS queries --- */
@@ -201,6 +216,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'u', fuzz_mx_here},      /* MX and addresses, from the resolver */
         {'s', fuzz_soa_serial},   /* SOA */
         {'t', fuzz_dns_tools},    /* TXT and TLSA, for root's scripts */
+        {'y', fuzz_sts_policy},   /* an MTA-STS policy */
         {'x', fuzz_xfr_query},    /* a query to the hidden primary, in wire format */
         {'R', fuzz_reply},        /* one reply, as all our clients read it */
         {'P', fuzz_relay_probe},  /* the replies of a relay, before and after STARTTLS */

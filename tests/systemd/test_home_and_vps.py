@@ -262,8 +262,8 @@ def test_mta_sts_domain_works_without_pool(story):
     assert not records_in(output)
     external.write(mta_sts.POLICY, mta_sts.policy_in(output))
 
-    records = records_in(home.type_until("meshctl status", f"{DOMAIN}. MX 4 {host}."))
-    story.set_zone(DOMAIN, kept + "\n".join(records))
+    assert "missing" not in home.type("meshctl dns", f"meshctl dns --move {DOMAIN}")
+    story.publish(DOMAIN, home.type(f"meshctl dns --move {DOMAIN}", f"4 {host}."))
     story.wait_until_green("home", "mail is arriving", "meshctl check")
     home.type("meshctl doctor", "found no problems")
     story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL

@@ -118,7 +118,8 @@ def cards():
     with_gap = {**dict(enumerate([*values, 0])), len(values) + 2: 0}
     yield "luz", "valid", card()
     yield "static-routes", "valid", card(1, "lan.ana.example\n")
-    yield "later-values", "valid", card(0, "", *LATER)
+    yield "next-mx-key", "valid", card(0, "", 1)
+    yield "later-values", "valid", card(0, "", 0, *LATER)
     yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
     yield "no-pool", "valid", card(pools="")
     yield "two-pools", "valid", card(pools="mx.libre.example\nmx.spare.example\n")

@@ -18,14 +18,6 @@ enum {
 	DOMAIN_TIMEOUT_MS = 6000, /* 8 domains and the resolver check take 56 s at most */
 };
 
-struct tlsa_name dns_tlsa_name(const char *host)
-{
-	struct tlsa_name name;
-
-	snprintf(name.text, sizeof name.text, "_25._tcp.%.*s", DOMAIN_LENGTH_MAX, host);
-	return name;
-}
-
 /* Returns the pin in a "3 1 1" record, or NULL for any other TLSA record. */
 static const uint8_t *pin_of(const ldns_rr *record)
 {
@@ -81,7 +73,8 @@ static enum dns_security validate_public(
 	return security;
 }
 
-struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zone, const char *host)
+struct tlsa_set dns_validate_tlsa(
+        struct dns_client *client, struct dns_zone *zone, const char *host, ldns_pkt **kept)
 {
 	struct tlsa_set set = {.status = TLSA_NONE};
 	struct dns_validator validator;
@@ -89,7 +82,7 @@ struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zo
 	ldns_pkt *response;
 
 	dns_validator_init(&validator, client, zone);
-	security = validate_public(&validator, dns_tlsa_name(host).text, LDNS_RR_TYPE_TLSA, &response);
+	security = validate_public(&validator, tlsa_text(host, NULL).name, LDNS_RR_TYPE_TLSA, &response);
 	if (security == DNS_SECURE) {
 		set = dns_read_tlsa(response);
 		set.status = set.count > 0 || set.has_others ? TLSA_VALIDATED : TLSA_NONE;
@@ -97,7 +90,10 @@ struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zo
 		set.status = TLSA_UNVALIDATED;
 		client->error = validator.reason;
 	}
-	ldns_pkt_free(response);
+	if (kept != NULL)
+		*kept = response;
+	else
+		ldns_pkt_free(response);
 	dns_validator_fini(&validator);
 	return set;
 }
@@ -125,7 +121,7 @@ static bool look_up_host(struct dns_validator *validator, struct dane_host *host
 {
 	ldns_pkt *response;
 	enum dns_security security =
-	        validate_public(validator, dns_tlsa_name(host->name).text, LDNS_RR_TYPE_TLSA, &response);
+	        validate_public(validator, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA, &response);
 
 	host->has_tlsa = security == DNS_SECURE &&
 	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;

@@ -7,18 +7,13 @@
 #include "agent/jobs/dns/iterator.h"
 #include "proto/jobs/domain_audit.h"
 
-struct tlsa_name {
-	char text[sizeof "_25._tcp." + DOMAIN_LENGTH_MAX];
-};
-
-/* Returns the name at which `host` has its TLSA records for port 25. */
-struct tlsa_name dns_tlsa_name(const char *host);
-
 /* Returns the TLSA records in `response`, without a status. */
 struct tlsa_set dns_read_tlsa(const ldns_pkt *response);
 
 /*
  * Looks up and validates the TLSA records of `host`, asking the servers of its `zone` directly. Blocks. Sets
- * client->error if the result is TLSA_UNVALIDATED.
+ * client->error if the result is TLSA_UNVALIDATED. Unless `kept` is NULL, it receives the response or NULL,
+ * which the caller frees.
  */
-struct tlsa_set dns_validate_tlsa(struct dns_client *client, struct dns_zone *zone, const char *host);
+struct tlsa_set dns_validate_tlsa(
+        struct dns_client *client, struct dns_zone *zone, const char *host, ldns_pkt **kept);

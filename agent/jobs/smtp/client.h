@@ -31,10 +31,10 @@ struct smtp_session {
 	struct smtp_reply reply; /* most recent reply */
 	bool offers_starttls, offers_8bitmime;
 	uint8_t pin[PIN_SIZE]; /* after a TLS handshake: SHA-256 of the server's SubjectPublicKeyInfo */
+	SSL *tls;              /* likewise, for reading the certificates; NULL before it */
 
 	/* Private. */
 	int socket_fd;
-	SSL *tls;
 	unsigned tls_reads; /* for tls_attach() */
 	bool is_broken;
 	int64_t deadline_ms, step_deadline_ms;

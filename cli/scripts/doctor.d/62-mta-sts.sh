@@ -4,8 +4,8 @@
 # Checks that each local domain's MTA-STS policy (RFC 8461) and MX records match its relays.
 #
 # KEY16.POOL resolves to many servers, so it cannot have a CA certificate. Instead, the policy and the MX
-# records list each relay that has a certificate for its own host name. Steps are printed one at a time, in a
-# safe order: a host is added to the policy before it gets an MX record. With --mta-sts, the check also
+# records list each relay that has a certificate for its own host name. This check proposes the policy. Once
+# it is served, meshd reads it, and `meshctl dns` lists the MX records. With --mta-sts, the check also
 # proposes a policy for domains that have none.
 #
 # Without a pool, a relay's host name is taken from its certificate.
@@ -15,10 +15,9 @@
 [ -z "$pools" ] && printf '%s' "$status" | jq -e 'any(.domains[]?; .diagnosis.code == "mx_sts_policy")' \
 	>/dev/null || is_slow=yes
 
-BACKUP_PREFERENCE=50 # ranks after the old MX
-MAX_AGE=604800       # a week
-RELAYS_MIN=2         # for a new policy; a single relay would receive all MTA-STS mail
-NAMES_MAX=8          # names to look up per certificate
+MAX_AGE=604800 # a week
+RELAYS_MIN=2   # for a new policy; a single relay would receive all MTA-STS mail
+NAMES_MAX=8    # names to look up per certificate
 
 # Lists are newline-separated strings. Patterns and host names are untrusted, so globbing is off.
 
@@ -113,7 +112,7 @@ relays_with() {
 	printf '%s\n' "$relay_states" | sed -n "s/^$1 //p" | sort
 }
 
-# --- The policy and the records ---
+# --- The policy ---
 
 # fetch_policy: prints the domain's policy, or prints an error and fails. Follows no redirects (RFC 8461 3.3).
 fetch_policy() {
@@ -133,25 +132,6 @@ wanted_relays() {
 	for relay_host in $(relays_with unknown); do
 		! is_listed "$relay_host" "$patterns" || echo "$relay_host"
 	done
-}
-
-# member_mx_host: prints this member's current or future MX host name for $domain.
-member_mx_host() {
-	if [ -n "$pools" ]; then
-		member_name
-	else
-		printf '%s\n' "$hosts" | grep -m 1 "^$(printf %.16s "$key")\." ||
-			printf '%.16s.%s\n' "$key" "$domain"
-	fi
-}
-
-# member_preference: prints the preference for member_mx_host. Without a public address, it comes from meshd's
-# list of records, which ranks the relays ahead of the old MX.
-member_preference() {
-	printf %s "$status" | jq -r --arg zone "$domain" --arg host " $(member_mx_host)." '
-		select((.public_address // "") == "").dns_records[]?
-		| select(.zone == $zone and .type == "MX").value | rtrimstr($host)' |
-		grep -m 1 -xE '0|[1-9][0-9]{0,4}' || echo $BACKUP_PREFERENCE
 }
 
 # is_in_pool NAME
@@ -177,33 +157,6 @@ print_policy() {
 
 print_txt_record() {
 	printf '  _mta-sts.%s. TXT "v=STSv1; id=%s"\n' "$domain" "$(date -u +%Y%m%d%H%M%S)"
-}
-
-# print_mx_records HOST...: prints the domain's complete MX record set for these relays.
-print_mx_records() {
-	if [ -z "$pools" ] && [ "$mx_points_to_us" = no ]; then
-		lines=$(printf %s "$status" | jq -r --arg zone "$domain" '.dns_records[]
-			| select(.zone == $zone and .purpose == "inbound" and .state == "missing")
-			| "  \(.name). \(.type) \(.value)"' | grep -xE '  [a-z0-9_.-]+ (A|TLSA) [0-9a-f. ]+')
-		[ -z "$lines" ] || printf '%s\n' \
-			"$(translate "Add these records to the DNS zone for %s:" "$domain")" "$lines"
-		case $lines in
-		*' TLSA '*) translate "To keep DANE, also publish TLSA records for: %s" "$*" ;;
-		esac
-	fi
-	translate "Replace all MX records for %s with these:" "$domain"
-	printf '%s\n' "$records" | while read -r preference mx_host; do
-		case $mx_host in '' | .) continue ;; esac # no MX, or a null MX
-		is_in_pool "$mx_host" || [ "$mx_host" = "$(member_mx_host)" ] ||
-			echo "  $domain. MX $preference $mx_host."
-	done
-	own_preference=$(member_preference)
-	host_preference=$((own_preference * 4 / 5)) # senders try the hosts in the policy first
-	for mx_host; do
-		! is_in_pool "$mx_host" && is_listed "$mx_host" "$hosts" ||
-			echo "  $domain. MX $host_preference $mx_host."
-	done
-	echo "  $domain. MX $own_preference $(member_mx_host)."
 }
 
 # --- The steps ---
@@ -245,10 +198,12 @@ offer_policy() {
 		[ "$(certificate_state "$mx_host")" != valid ] || echo "$mx_host"
 	done)
 	remedy=$(
-		print_mx_records $relays
-		print_policy enforce $(sorted $own_hosts $relays)
-		translate "Wait for the old MX records' TTL to expire, then add:"
+		print_policy testing $(sorted $own_hosts $relays)
+		translate "Then add this record:"
 		print_txt_record
+		translate "To see the MX records that the policy needs, run:
+			  meshctl dns
+			Once they have been in DNS for one TTL, set the mode to \"enforce\" and change the id."
 	)
 	report offer "$remedy"
 }
@@ -269,16 +224,23 @@ check_policy() {
 		)
 		report policy "$remedy"
 	else
-		check_records $relays
+		check_records
 	fi
 }
 
-# check_records HOST...: reports a fact unless the MX hosts in pools are exactly HOST... and KEY16.POOL.
-# shellcheck disable=SC2046,SC2086 # split into words
+# check_records: reports a fact if the list of DNS records has changes that follow from the policy.
 check_records() {
-	[ "$(sorted $(outside_pool $hosts) "$@" "$(member_mx_host)")" != "$hosts" ] || return 0
-	report mx "$(print_mx_records "$@" && translate "Then run:
-		  meshctl check")"
+	if [ "$mx_points_to_us" = yes ]; then
+		listed=$(dns_records) || exit
+		printf %s "$listed" | jq -es --arg zone "$domain" \
+			'any(.zone == $zone and .note == "mta_sts")' >/dev/null || return 0
+	else # unless MTA-STS is the obstacle, the domain's own diagnosis points to the list
+		printf %s "$status" | jq -e --arg domain "$domain" \
+			'any(.domains[]; .domain == $domain and .diagnosis.code == "mx_sts_policy")' \
+			>/dev/null || return 0
+	fi
+	report mx "$(translate "To see what to change in DNS, run:
+		  meshctl dns")"
 }
 
 # shellcheck disable=SC2046 # split into words
@@ -303,12 +265,13 @@ check_domain_with_policy() {
 	esac
 }
 
-# may_print_records: succeeds if the MX already points to us, or if MTA-STS is the only remaining obstacle.
+# may_advise: succeeds if the MX already points to us, or if only MTA-STS or our MX record is outstanding.
 # Fails while an earlier status stage is broken, because the relays' states are then meaningless.
-may_print_records() {
+may_advise() {
 	printf '%s' "$status" | jq -e --arg domain "$domain" --arg named "$mx_points_to_us" '.domains[]
 		| select(.domain == $domain)
-		| .diagnosis.code == "mx_sts_policy" or ($named == "yes" and
+		| IN(.diagnosis.code; "mx_sts_policy", "mx_elsewhere", "mx_absent")
+		or ($named == "yes" and
 			all(.stages[] | select(.stage | IN("mta", "relays", "dns")); .state != "broken"))
 		' >/dev/null
 }
@@ -330,10 +293,9 @@ run_check() {
 		esac
 		[ "$has_policy" = yes ] || [ "$depth" = offer-mta-sts ] || continue
 
-		records=$(printf %s "$answer" | jq -r '.records[] | "\(.preference) \(.host)"')
-		hosts=$(printf '%s\n' "$records" | cut -d ' ' -f 2 | sort -u)
-		! is_listed "$(member_mx_host)" "$hosts" || mx_points_to_us=yes
-		if ! may_print_records; then
+		hosts=$(printf %s "$answer" | jq -r '.records[].host' | sort -u)
+		! printf '%s\n' "$hosts" | grep -q "^$(printf %.16s "$key")\." || mx_points_to_us=yes
+		if ! may_advise; then
 			not_run "MTA-STS for %s was not checked because another problem must be fixed first. \
 				To see it, run:
 				  meshctl status" \

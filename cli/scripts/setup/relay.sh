@@ -451,6 +451,20 @@ require_preconditions() {
 	require_free_loopback_port
 }
 
+# test_dane DOMAIN: checks the relay's certificate against the TLSA records for this machine's old MX names.
+test_dane() {
+	printf '{"domains": ["%s"]}' "$1" | meshd_job dane-lookup 2>/dev/null |
+		jq -e 'any(.answers[]?.hosts[]; .has_tlsa)' >/dev/null || return 0
+	rejected=$(printf '{"zone": "%s"}' "$1" | meshd_job domain-audit 2>/dev/null |
+		jq -r '[.hosts[]? | select(.status == "ours").name] as $ours
+			| .tls.hosts[]? | select(.dane == "failed" and IN(.name; $ours[])).name' |
+		grep -x '[a-z0-9_.-]*' | paste -sd ' ')
+	[ -z "$rejected" ] ||
+		failed "The relay's certificate does not match the TLSA records for %s, so senders that check
+			DANE are deferring your mail. To see how to fix that, run:
+			  meshctl check" "$rejected"
+}
+
 # test_port_25: exits if the newly started relay cannot receive or deliver mail.
 test_port_25() {
 	passed "The relay is listening on port 25."
@@ -506,6 +520,7 @@ main() {
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
 		test_mail_to_friends
 	fi
+	[ "$check" = yes ] || for domain in $domains; do test_dane "$domain"; done
 	advise_low_port
 	if [ -z "$friend_addresses" ] && [ "$check" = no ] && [ "$missing" = yes ]; then
 		info "Done." # meshctl goes on to the key lines

@@ -23,7 +23,6 @@ pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
 ETC = f"/etc/meshd/{NET}"
 STS_RECORD = '_mta-sts.luz.example. TXT "v=STSv1; id=1"'
 FIELDS = "-noout -issuer -serial"  # options for openssl x509
-OLD_MX = f"{LUZ}. MX 10 mail.{LUZ}."
 
 
 def set_records(community, kind, *records):
@@ -44,7 +43,12 @@ def community(build):
     start_policy_server(community["luz"], LUZ, community["luz"], community.external)
     community.add_records(LUZ, f"mta-sts A {community['luz'].public}", STS_RECORD)
     dnssec.sign_world(community)
-    community.add_records(LUZ, f"_25._tcp.mail TLSA 3 1 1 {64 * '0'}")
+    community["luz"].sh(
+        "postconf -e smtpd_tls_security_level=may smtpd_tls_chain_files=/etc/sts/key,/etc/sts/cert; "
+        "systemctl reload postfix"
+    )
+    digest = community["luz"].sh("openssl x509 -in /etc/sts/cert -outform DER | sha256sum").split()[0]
+    community.add_records(LUZ, f"_25._tcp.mail TLSA 3 0 1 {digest}")
     community.befriend("luz", "ana", "paz")
     community.run("luz", f"meshctl domain add {LUZ}")
     return community
@@ -67,17 +71,19 @@ def wait_for_doctor(community, name, code):
 
 
 def follow(community, remedy):
-    """Publishes the policy and DNS records printed in a remedy."""
+    """Publishes the policy and the DNS records that a remedy prints or points to."""
     remedy = re.sub(r"^ +", "", remedy, flags=re.M)
     if policy := policy_in(remedy):
         community["luz"].write(POLICY, policy)
-    for kind in ("MX", "TXT"):
-        if records := re.findall(rf"^\S+\. {kind} .*", remedy, re.M):
-            set_records(community, kind, *records)
+    if records := re.findall(r"^\S+\. TXT .*", remedy, re.M):
+        set_records(community, "TXT", *records)
+    if "meshctl dns" in remedy:
+        dns_table.follow(community, community["luz"])
+        community.registrar.sh("systemctl restart unbound")
 
 
 def assert_no_mx_is_offered(community):
-    assert " MX 5" not in community["luz"].sh("meshctl status; meshctl doctor", check=False)
+    assert not dns_table.follow(community, community["luz"])
 
 
 def deliver_verified(community, relay):
@@ -130,15 +136,15 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
         )
 
 
-@pytest.mark.remedy("doctor:mta_sts_step/policy", "doctor:mta_sts_step/mx")
+@pytest.mark.remedy("doctor:mta_sts_step/policy")
 def test_policy_is_updated_before_mx(community):
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
     assert re.findall(r"^  mx: (.*)", policy, re.M) == expected and " MX " not in policy
     follow(community, policy)
-    records = wait_for_doctor(community, "luz", "mta_sts_step/mx").remedy
-    assert OLD_MX in records
-    follow(community, records)
+    assert dns_table.follow(community, community["luz"])
+    assert "MX 10 mail" in community.zones[LUZ]
+    community.registrar.sh("systemctl restart unbound")
     community["luz"].sh("meshctl check")
     community.wait_until_mail_arrives("luz")
     wait_for_doctor(community, "luz", None)
@@ -175,10 +181,13 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
         "nft", "table ip t { chain c { type filter hook output priority 0; oif wan tcp dport 25 reject; }; }"
     )
     set_records(community, "TXT")
+    set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
     luz.sh(f"rm {POLICY}")
     wait_for_doctor(community, "luz", None)
     follow(community, community.wait_for_output("luz", "meshctl doctor --mta-sts", "version: STSv1"))
     assert re.findall(r"^mx: (\w+)-", luz.read(POLICY), re.M) == ["ana", "paz"]
+    luz.write(POLICY, luz.read(POLICY).replace("testing", "enforce"))
+    set_records(community, "TXT", STS_RECORD.replace("id=1", "id=2"))
     wait_for_doctor(community, "luz", None)
     deliver_verified(community, "ana")
 

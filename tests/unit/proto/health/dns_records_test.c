@@ -12,6 +12,7 @@ enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300 };
 
 static struct dns_options options;
 static struct mx_record own_mx;
+static struct tls_host policy_host; /* the only host in an enforced MTA-STS policy, if it has a name */
 
 static struct {
 	struct exit_names_result names;
@@ -30,6 +31,9 @@ static void complete_result(enum node_index node, struct job_result *result)
 	result->domain_audit.has_other_implicit_mx = zone.has_other_address;
 	result->domain_audit.is_own_implicit_mx =
 	        cluster.world.mx[0].host[0] == '\0' && !zone.has_other_address;
+	if (result->type == JOB_DOMAIN_AUDIT && policy_host.name[0] != '\0')
+		result->domain_audit.tls = (struct tls_audit){
+		        STS_MODE_ENFORCE, array_copy(&policy_host, 1, sizeof policy_host), 1};
 	result->exit_names = vps.names;
 	result->spf = (struct spf_result){
 	        .senders = {{.address = cluster.nodes[EVA].settings.public4,
@@ -68,7 +72,7 @@ static int setup(void **state)
 	cluster_setup_stopped(state);
 	for (enum node_index i = LUZ; i < NODES; i++) {
 		cluster.nodes[i].settings.pool_count = 0;
-		cluster.nodes[i].settings.mx_pins = (struct mx_pins){{{(uint8_t)i}, {(uint8_t)i, 1}}, 2};
+		cluster.nodes[i].settings.mx_pins = (struct mx_pins){{{(uint8_t)i}, {(uint8_t)i, 1}}, 1};
 	}
 	cluster.nodes[ANA].settings.publish = false;
 	cluster.world.mx[0] = (struct mx_record){10, "old.test"};
@@ -78,6 +82,7 @@ static int setup(void **state)
 	cluster.tamper = complete_result;
 	memset(&zone, 0, sizeof zone);
 	memset(&vps, 0, sizeof vps);
+	memset(&policy_host, 0, sizeof policy_host);
 	options = (struct dns_options){.wants_dane = false};
 	own_mx.preference = 5;
 	snprintf(own_mx.host, sizeof own_mx.host, "%s.luz.test",
@@ -264,6 +269,70 @@ static void pins_are_required_only_with_dane(void **state)
 	assert_records("missing TLSA, missing TLSA, missing A, missing A, missing MX50, keep MX10");
 }
 
+static void mx_waits_while_dane_is_unknown(void **state)
+{
+	(void)state;
+	cluster.world.has_ds = true;
+	cluster.world.dane.status = DANE_UNKNOWN;
+	cluster_restart(LUZ);
+	assert_non_null(strstr(summary(), "later MX50"));
+}
+
+static void relay_in_the_policy_needs_a_certificate_tlsa_and_consent(void **state)
+{
+	(void)state;
+	cluster.world.sts = STS_RECORD_PRESENT;
+	policy_host = (struct tls_host){.name = "vps.luz.test", .is_in_policy = true};
+	assert_records("untested A, untested A, later MX50, keep MX10");
+	policy_host.certified_relay = cluster.nodes[ANA].settings.public4;
+	assert_records("missing A, missing A, missing MX50, missing MX40, keep MX10");
+	cluster.world.mx[0].preference = 45;
+	assert_records("missing A, missing A, missing MX50, missing MX50, keep MX45");
+	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	assert_null(strstr(summary(), "missing"));
+	options.is_moving = true;
+	cluster.world.dane =
+	        (struct dane_answer){.status = DANE_SIGNED, .hosts = {{"old.test", true}}, .host_count = 1};
+	assert_non_null(strstr(summary(), "later TLSA, later MX5, later MX4"));
+	policy_host.dane = DANE_CHECK_FAILED;
+	assert_non_null(strstr(summary(), "later TLSA, later MX5, later MX4"));
+	policy_host.dane = DANE_CHECK_PASSED;
+	assert_records(
+	        "missing TLSA, missing TLSA, missing A, missing A, missing MX5, missing MX4, keep MX45");
+}
+
+static void removed_friends_pin_warns_once_its_address_is_gone(void **state)
+{
+	(void)state;
+	publish(BOTH, BOTH);
+	assert_records("keep MX10");
+	cluster.nodes[LUZ].settings.friend_count = 0;
+	cluster_add_friend(LUZ, ANA);
+	cluster_configure(LUZ);
+	assert_records("remove A, remove TLSA, keep MX10");
+	assert_null(strstr(cluster_warnings_text(LUZ), "tlsa_former_relay"));
+	publish(1 << ANA, BOTH);
+	assert_records("remove TLSA, keep MX10");
+	assert_non_null(strstr(cluster_warnings_text(LUZ), "tlsa_former_relay"));
+}
+
+static void announce_next_key(enum node_index node)
+{
+	cluster.nodes[node].settings.mx_pins.count = 2;
+	cluster_configure(node);
+}
+
+static void next_key_is_listed_only_with_dane(void **state)
+{
+	(void)state;
+	announce_next_key(ANA);
+	publish(BOTH, 0);
+	assert_records("keep MX10");
+	publish(BOTH, BOTH);
+	assert_records("missing TLSA, keep MX10");
+	assert_warnings(LUZ, "");
+}
+
 static void one_missing_pin_warns_and_no_match_fails(void **state)
 {
 	(void)state;
@@ -274,7 +343,8 @@ static void one_missing_pin_warns_and_no_match_fails(void **state)
 	assert_records("missing TLSA, keep MX10");
 	assert_code("ok");
 	assert_non_null(strstr(cluster_warnings_text(LUZ), "tlsa_mismatch/relay eva"));
-	cluster.world.static_host.tlsa.pins[0][1] = 1; /* ana's next key */
+	announce_next_key(ANA);
+	cluster.world.static_host.tlsa.pins[0][1] = 1;
 	assert_records("missing TLSA, missing TLSA, keep TLSA, keep MX10");
 	assert_code("tlsa_mismatch");
 	assert_warnings(LUZ, "");
@@ -389,7 +459,10 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
 
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
         RECORDS_TEST(tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail),
-        RECORDS_TEST(pins_are_required_only_with_dane),
+        RECORDS_TEST(pins_are_required_only_with_dane), RECORDS_TEST(mx_waits_while_dane_is_unknown),
+        RECORDS_TEST(relay_in_the_policy_needs_a_certificate_tlsa_and_consent),
+        RECORDS_TEST(removed_friends_pin_warns_once_its_address_is_gone),
+        RECORDS_TEST(next_key_is_listed_only_with_dane),
         RECORDS_TEST(one_missing_pin_warns_and_no_match_fails),
         RECORDS_TEST(other_and_unvalidated_records_are_untested),
         RECORDS_TEST(new_mx_ranks_behind_a_reachable_server),

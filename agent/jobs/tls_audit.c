@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "agent/jobs/tls_audit.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/blocking_io.h"
+#include "agent/jobs/dns/dane.h"
+#include "agent/jobs/parallel.h"
+#include "agent/jobs/smtp/certificate.h"
+#include "agent/jobs/smtp/client.h"
+#include "store/process.h"
+
+enum { POLICY_TIMEOUT_MS = 15000, AUDIT_TIMEOUT_MS = 33000 };
+
+/* Shared between threads. Each thread writes only its own host. */
+struct audit {
+	struct dns_client client;
+	const char *helo_name;
+	const struct job_request *request;
+	bool may_be_signed;
+	struct tls_audit *found;
+};
+
+/* Returns the entry for `name`, adding it if necessary, or NULL if the list is full. */
+static struct tls_host *add_host(struct tls_audit *tls, const char *name)
+{
+	struct tls_host *host;
+
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (strcmp(tls->hosts[i].name, name) == 0)
+			return &tls->hosts[i];
+	}
+	if (tls->host_count == TLS_HOSTS_MAX)
+		return NULL;
+	host = array_add(&tls->hosts, &tls->host_count, sizeof *host);
+	snprintf(host->name, sizeof host->name, "%s", name);
+	return host;
+}
+
+/* --- The MTA-STS policy --- */
+
+/* Returns false if there is no room. An invalid pattern matches no host, so it is skipped. */
+static bool add_pattern(struct tls_audit *tls, const char *pattern)
+{
+	const char *name = strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
+	struct tls_host *host;
+
+	if (strlen(pattern) > DOMAIN_LENGTH_MAX || domain_check(name, strlen(name)) != RESULT_OK)
+		return true;
+	host = add_host(tls, pattern);
+	if (host != NULL)
+		host->is_in_policy = true;
+	return host != NULL;
+}
+
+static enum sts_mode parse_mode(const char *word)
+{
+	for (enum sts_mode mode = 0; mode < STS_MODES; mode++) {
+		if (strcmp(word, sts_mode_keywords[mode]) == 0)
+			return mode;
+	}
+	return STS_MODE_UNKNOWN;
+}
+
+void tls_audit_read_policy(struct tls_audit *tls, char *text)
+{
+	enum sts_mode mode = STS_MODE_UNKNOWN;
+	bool has_version = false, is_complete = true;
+
+	for (char *letter = text; *letter != '\0'; letter++)
+		*letter = (char)tolower((unsigned char)*letter);
+	while (text != NULL) {
+		char *value = strsep(&text, "\n");
+		const char *key = strsep(&value, ":");
+
+		if (value == NULL)
+			continue;
+		value += strspn(value, " \t");
+		value[strcspn(value, " \t\r")] = '\0';
+		if (strcmp(key, "version") == 0)
+			has_version |= strcmp(value, "stsv1") == 0;
+		else if (strcmp(key, "mode") == 0 && mode == STS_MODE_UNKNOWN)
+			mode = parse_mode(value);
+		else if (strcmp(key, "mx") == 0)
+			is_complete &= add_pattern(tls, value);
+	}
+	tls->sts_mode = has_version && is_complete ? mode : STS_MODE_UNKNOWN;
+}
+
+/* Follows no redirects (RFC 8461 3.3). If this fails, `meshctl doctor` shows why. */
+static void fetch_policy(struct tls_audit *tls, const char *domain)
+{
+	char url[sizeof "https://mta-sts./.well-known/mta-sts.txt" + DOMAIN_LENGTH_MAX];
+	const char *const argv[] = {"curl", "-q", "-fs", "--max-filesize", "65536", url, NULL};
+	const struct process_options options = {
+	        .argv = argv, .shares_group = true, .timeout_ms = POLICY_TIMEOUT_MS};
+	struct process_result result;
+
+	snprintf(url, sizeof url, "https://mta-sts.%s/.well-known/mta-sts.txt", domain);
+	if (process_run(&options, &result))
+		tls_audit_read_policy(tls, result.output);
+	free(result.output);
+}
+
+/* --- One host --- */
+
+static void note_dane(struct tls_host *host, enum dane_check result, struct reason reason)
+{
+	if (result <= host->dane)
+		return;
+	host->dane = result;
+	host->reason = reason;
+}
+
+static bool is_static_mx(const struct audit *audit, const char *name)
+{
+	uint8_t key[KEY16_SIZE];
+
+	return key16_parse_label(name, key) && strcmp(key16_text(key).text, audit->request->own_label) == 0;
+}
+
+/* Sets `host->tlsa`. Returns the response with the records, or NULL; the caller frees it. */
+static ldns_pkt *look_up_tlsa(const struct audit *audit, struct dns_client *client, struct tls_host *host)
+{
+	ldns_pkt *response = dns_query_uncached(client, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA);
+	struct dns_zone zone;
+
+	/* Most hosts have nothing to test, so this cheap query comes before the validation. */
+	if (response != NULL) {
+		struct tlsa_set set = dns_read_tlsa(response);
+
+		ldns_pkt_free(response);
+		if (!set.has_others && (set.count == 0 || is_static_mx(audit, host->name)))
+			return NULL;
+	}
+	host->tlsa = dns_validate_tlsa(
+	        client, dns_find_zone(client, host->name, &zone) ? &zone : NULL, host->name, &response);
+	if (host->tlsa.status == TLSA_UNVALIDATED)
+		note_dane(host, DANE_CHECK_NOT_RUN, client->error);
+	return response;
+}
+
+/* Returns the VPN address of the relay that has this public address, or NULL if it is not one of ours. */
+static const struct address *find_relay(const struct audit *audit, const struct address *address)
+{
+	const struct settings *settings = audit->client.settings;
+
+	if (dns_address_is_ours(settings, address))
+		return settings->relay ? &settings->vpn.address : NULL;
+	for (unsigned i = 0; i < audit->request->tls.relay_count; i++) {
+		const struct tls_relay *relay = &audit->request->tls.relays[i];
+
+		if (address_compare(address, &relay->public4) == 0 ||
+		        address_compare(address, &relay->public6) == 0)
+			return &relay->vpn;
+	}
+	return NULL;
+}
+
+/* Returns false and sets `reason` unless the handshake succeeds. The caller closes the session. */
+static bool start_tls(const struct audit *audit, struct smtp_session *session, const struct address *address,
+        const char *name, struct reason *reason)
+{
+	const struct endpoint server = {*address, SMTP_PORT};
+	bool is_ready =
+	        smtp_open(session, NULL, &server, audit->client.deadline_ms - blocking_now_ms()) == SMTP_OK &&
+	        smtp_hello(session, audit->helo_name) == SMTP_OK;
+
+	if (is_ready && !session->offers_starttls)
+		*reason = failure_reason(FAILURE_NO_STARTTLS);
+	else if (!is_ready || smtp_starttls(session, name) != SMTP_OK)
+		*reason = smtp_reply_reason(&session->reply);
+	else
+		return true;
+	return false;
+}
+
+/* Tests one public address of `host`. `records` is NULL if it has no TLSA records. */
+static void test_address(const struct audit *audit, struct tls_host *host, const struct address *address,
+        const ldns_rr_list *records)
+{
+	const struct address *relay = find_relay(audit, address);
+	bool is_ipv4 = address->length == ADDRESS_V4_BYTES;
+	bool needs_certificate = host->is_in_policy && relay != NULL && is_ipv4;
+	enum dane_check result = DANE_CHECK_NOT_RUN;
+	struct reason reason = NO_REASON;
+	struct smtp_session session;
+
+	if (!needs_certificate && (records == NULL || !host->is_mx))
+		return;
+	if (start_tls(audit, &session, relay != NULL ? relay : address, host->name, &reason)) {
+		if (needs_certificate && certificate_is_trusted(session.tls, host->name))
+			host->certified_relay = *address;
+		if (records != NULL)
+			result = certificate_check_dane(
+			        session.tls, host->name, audit->request->zone, records, &reason);
+	} else if (reason.failure == FAILURE_NO_STARTTLS &&
+	           (relay != NULL || dns_address_is_ours(audit->client.settings, address))) {
+		result = DANE_CHECK_FAILED; /* on other paths, our own provider may have stripped STARTTLS */
+	}
+	smtp_close(&session);
+	/* Many machines have no IPv6 route, so an IPv6 address counts only if it answers. */
+	if (records != NULL && (is_ipv4 || result != DANE_CHECK_NOT_RUN))
+		note_dane(host, result, reason);
+}
+
+static void test_host(void *context, unsigned index)
+{
+	const struct audit *audit = context;
+	struct tls_host *host = &audit->found->hosts[index];
+	struct dns_client client = audit->client;
+	struct dns_server server = {.address_count = 0};
+	const ldns_rr_list *records = NULL;
+	ldns_pkt *response;
+
+	if (!dns_name_is_host(host->name))
+		return;
+	response = audit->may_be_signed ? look_up_tlsa(audit, &client, host) : NULL;
+	if (host->tlsa.status == TLSA_VALIDATED)
+		records = ldns_pkt_answer(response);
+	if (records != NULL || host->is_in_policy)
+		server = dns_find_host(&client, host->name);
+	for (unsigned i = 0; i < server.address_count; i++) {
+		/* Whoever controls the host's DNS must not make us connect to the LAN or the VPN. */
+		if (settings_is_public(client.settings, &server.addresses[i]))
+			test_address(audit, host, &server.addresses[i], records);
+	}
+	if (records != NULL && host->dane == DANE_CHECK_ABSENT)
+		note_dane(host, DANE_CHECK_NOT_RUN, failure_reason(FAILURE_NO_IPV4_ADDRESS));
+	ldns_pkt_free(response);
+}
+
+void tls_audit_run(struct dns_client client, const char *helo_name, const struct job_request *request,
+        struct domain_audit *found)
+{
+	struct audit audit = {
+	        client, helo_name, request, found->security != DELEGATION_UNSIGNED, &found->tls};
+
+	audit.client.deadline_ms = blocking_now_ms() + AUDIT_TIMEOUT_MS;
+	for (unsigned i = 0; i < found->host_count && audit.may_be_signed; i++) {
+		struct tls_host *host = dns_name_is_host(found->hosts[i].name)
+		                                ? add_host(&found->tls, found->hosts[i].name)
+		                                : NULL;
+
+		if (host != NULL)
+			host->is_mx = true;
+	}
+	if (request->tls.has_sts_record)
+		fetch_policy(&found->tls, request->zone);
+	parallel_for(found->tls.host_count, test_host, &audit);
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/mx_tls.h"
+
+#include "proto/health/relay_health.h"
+
+bool mx_tls_uses_dane(const struct health_inputs *inputs, const char *domain)
+{
+	return dane_find_host(dane_monitor_get(inputs->dane, domain), true) != NULL;
+}
+
+/* --- MTA-STS --- */
+
+/* A broken relay gets no MX record of its own, because we could not withdraw that record. */
+static bool is_working_relay(
+        const struct context *ctx, const struct health_inputs *inputs, const struct address *address)
+{
+	struct relay_health relays[CARD_SELECTED_MAX];
+	unsigned count = relay_health_list(ctx, inputs, relays);
+
+	for (unsigned i = 0; i < count; i++) {
+		if (health_has_address(relays[i].relay, address))
+			return relays[i].evidence.state != EVIDENCE_BROKEN &&
+			       !relays[i].relay->beacon.draining;
+	}
+	return false;
+}
+
+enum sts_host mx_tls_judge_host(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_domain *entry, const struct tls_host *host)
+{
+	enum sts_mode mode = entry->audit.tls.sts_mode;
+
+	if ((mode != STS_MODE_TESTING && mode != STS_MODE_ENFORCE) || host->certified_relay.length == 0 ||
+	        !is_working_relay(ctx, inputs, &host->certified_relay))
+		return STS_HOST_UNUSABLE;
+	/* A pool publishes its own TLSA records, and mx_guard.h waits until it is signed. */
+	if (host->is_mx || host->dane == DANE_CHECK_PASSED ||
+	        settings_is_pool_host(ctx->settings, host->name))
+		return STS_HOST_READY;
+	if (host->dane != DANE_CHECK_ABSENT || mx_tls_uses_dane(inputs, entry->domain))
+		return STS_HOST_NEEDS_TLSA;
+	return STS_HOST_READY;
+}
+
+bool mx_tls_policy_permits_relays(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+
+	if (entry == NULL || entry->audit.tls.sts_mode == STS_MODE_UNKNOWN)
+		return false;
+	for (unsigned i = 0; i < entry->audit.tls.host_count; i++) {
+		if (mx_tls_judge_host(ctx, inputs, entry, &entry->audit.tls.hosts[i]) == STS_HOST_READY)
+			return true;
+	}
+	return entry->audit.tls.sts_mode != STS_MODE_ENFORCE;
+}
+
+/* A wildcard stands for exactly one label (RFC 8461 4.1). */
+static bool matches(const char *pattern, const char *name)
+{
+	if (pattern[0] == '*')
+		return strcmp(pattern + 1, name + strcspn(name, ".")) == 0;
+	return strcmp(pattern, name) == 0;
+}
+
+bool mx_tls_policy_omits(const struct tls_audit *tls, const char *name)
+{
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (tls->hosts[i].is_in_policy && matches(tls->hosts[i].name, name))
+			return tls->sts_mode == STS_MODE_NONE;
+	}
+	return tls->sts_mode != STS_MODE_UNKNOWN;
+}
+
+/* --- DANE --- */
+
+bool mx_tls_fails_dane(const struct tls_audit *tls, const char *name)
+{
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (strcmp(tls->hosts[i].name, name) == 0)
+			return tls->hosts[i].dane == DANE_CHECK_FAILED;
+	}
+	return false;
+}
+
+const struct published_pin *mx_tls_former_relay(
+        const struct health_inputs *inputs, const struct audited_host *host, const uint8_t pin[PIN_SIZE])
+{
+	const struct published_pin *known = published_pins_get(inputs->published_pins, pin);
+	const struct member *relays[CARD_SELECTED_MAX];
+	unsigned count = health_selected_relays(inputs, relays);
+	bool has_left, has_successor = false;
+
+	if (known == NULL)
+		return NULL;
+	has_left = !audited_host_has(host, &known->address);
+	for (unsigned i = 0; i < count; i++) {
+		const struct member *relay = relays[i];
+
+		if (!health_is_served_by(inputs, relay))
+			continue;
+		if (memcmp(relay->key, known->relay, KEY_SIZE) == 0 ||
+		        mx_pins_contain(&relay->card.mx_pins, pin))
+			return NULL;
+		has_left |= health_has_address(relay, &known->address); /* the machine was reinstalled */
+		has_successor |= audited_host_has(host, &relay->public[FAMILY_IPV4]);
+	}
+	return has_left && has_successor ? known : NULL;
+}
+
+static void check_former_relays(
+        struct warning_scan *scan, const char *domain, const struct audited_host *host)
+{
+	for (unsigned i = 0; i < host->tlsa.count; i++) {
+		const struct published_pin *former =
+		        mx_tls_former_relay(scan->inputs, host, host->tlsa.pins[i]);
+		struct finding *finding;
+
+		if (former == NULL)
+			continue;
+		finding = warning_add(scan, FINDING_TLSA_FORMER_RELAY, NULL, NULL);
+		finding->address = former->address;
+		finding_set_name(finding->domain, domain);
+		finding_set_name(finding->host, host->name);
+		return;
+	}
+}
+
+static void check_certificate(struct warning_scan *scan, const char *domain, const struct tls_host *host)
+{
+	struct finding *finding;
+
+	if (!host->is_mx || host->dane != DANE_CHECK_FAILED)
+		return;
+	finding = warning_add(scan, FINDING_TLSA_CERTIFICATE_MISMATCH, NULL, &host->reason);
+	finding_set_name(finding->domain, domain);
+	finding_set_name(finding->host, host->name);
+}
+
+void mx_tls_warnings_add(struct warning_scan *scan)
+{
+	for (unsigned i = 0; i < scan->inputs->auditor->count; i++) {
+		const struct audited_domain *entry = &scan->inputs->auditor->list[i];
+
+		for (unsigned k = 0; k < entry->audit.tls.host_count; k++)
+			check_certificate(scan, entry->domain, &entry->audit.tls.hosts[k]);
+		for (unsigned k = 0; k < entry->audit.host_count; k++)
+			check_former_relays(scan, entry->domain, &entry->audit.hosts[k]);
+	}
+}

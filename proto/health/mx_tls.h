@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Interprets the TLS part of a domain's audit: which relays its MTA-STS policy lets us add as MX hosts (SPEC
+ * 9.9), and which TLSA records are wrong or left over (SPEC 9.10).
+ *
+ * Pure.
+ */
+#pragma once
+
+#include "proto/health/scan.h"
+
+/* Returns true if any MX host of a local domain has TLSA records. */
+bool mx_tls_uses_dane(const struct health_inputs *inputs, const char *domain);
+
+/* Returns true if senders that check DANE reject the host `name` at one of its addresses. */
+bool mx_tls_fails_dane(const struct tls_audit *tls, const char *name);
+
+enum sts_host {
+	STS_HOST_UNUSABLE,   /* not in the policy, or not a working relay with a valid certificate */
+	STS_HOST_NEEDS_TLSA, /* an MX record for it would break or end the domain's DANE */
+	STS_HOST_READY,
+};
+
+/* Returns whether `host`, from the audit in `entry`, should have an MX record for the sake of MTA-STS. */
+enum sts_host mx_tls_judge_host(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_domain *entry, const struct tls_host *host);
+
+/* Returns true if we have read the domain's MTA-STS policy, and it lets senders use one of our relays. */
+bool mx_tls_policy_permits_relays(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
+/* Returns true if we have read the policy, and it has no use for the host `name`. */
+bool mx_tls_policy_omits(const struct tls_audit *tls, const char *name);
+
+/*
+ * Returns the former relay that `pin` was published for, if our static MX `host` now points to other relays
+ * instead. Otherwise returns NULL.
+ */
+const struct published_pin *mx_tls_former_relay(
+        const struct health_inputs *inputs, const struct audited_host *host, const uint8_t pin[PIN_SIZE]);
+
+/* Warns about MX hosts that fail DANE, and about the TLSA records of former relays. */
+void mx_tls_warnings_add(struct warning_scan *scan);

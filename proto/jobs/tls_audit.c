@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/jobs/tls_audit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *const tlsa_statuses[TLSA_STATUSES] = {
+        [TLSA_NONE] = "none",
+        [TLSA_UNVALIDATED] = "unvalidated",
+        [TLSA_VALIDATED] = "validated",
+};
+
+static const struct field tlsa_set_fields[] = {
+        KEYWORD_FIELD(struct tlsa_set, status, tlsa_statuses),
+        ARRAY_FIELD(struct tlsa_set, pins, count, TLSA_PINS_MAX, &pin_schema),
+        FLAG_FIELD(struct tlsa_set, has_others),
+        FIELD(FIELD_UINT, struct tlsa_set, ttl_s, UINT32_MAX),
+};
+const struct schema tlsa_set_schema = {SCHEMA(struct tlsa_set, tlsa_set_fields)};
+
+static const struct field relay_fields[] = {
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public4, 0),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public6, 0),
+        FIELD(FIELD_ADDRESS, struct tls_relay, vpn, 0),
+};
+static const struct schema relay_schema = {SCHEMA(struct tls_relay, relay_fields)};
+
+static const struct field request_fields[] = {
+        FLAG_FIELD(struct tls_audit_request, has_sts_record),
+        ARRAY_FIELD(struct tls_audit_request, relays, relay_count, CARD_SELECTED_MAX, &relay_schema),
+};
+const struct schema tls_audit_request_schema = {SCHEMA(struct tls_audit_request, request_fields)};
+
+static const char *const dane_checks[DANE_CHECKS] = {
+        [DANE_CHECK_ABSENT] = "absent",
+        [DANE_CHECK_PASSED] = "passed",
+        [DANE_CHECK_NOT_RUN] = "not_run",
+        [DANE_CHECK_FAILED] = "failed",
+};
+
+static const struct field host_fields[] = {
+        FIELD(FIELD_STRING, struct tls_host, name, 0),
+        FLAG_FIELD(struct tls_host, is_mx),
+        FLAG_FIELD(struct tls_host, is_in_policy),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_host, certified_relay, 0),
+        RECORD_FIELD(struct tls_host, tlsa, &tlsa_set_schema),
+        KEYWORD_FIELD(struct tls_host, dane, dane_checks),
+        REASON_FIELD(struct tls_host, reason),
+};
+static const struct schema host_schema = {SCHEMA(struct tls_host, host_fields)};
+
+const char *const sts_mode_keywords[STS_MODES] = {
+        [STS_MODE_UNKNOWN] = "unknown",
+        [STS_MODE_NONE] = "none",
+        [STS_MODE_TESTING] = "testing",
+        [STS_MODE_ENFORCE] = "enforce",
+};
+
+static const struct field audit_fields[] = {
+        KEYWORD_FIELD(struct tls_audit, sts_mode, sts_mode_keywords),
+        LIST_FIELD(struct tls_audit, hosts, host_count, TLS_HOSTS_MAX, &host_schema),
+};
+const struct schema tls_audit_schema = {SCHEMA(struct tls_audit, audit_fields)};
+
+bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
+{
+	for (unsigned i = 0; i < set->count; i++) {
+		if (memcmp(set->pins[i], pin, PIN_SIZE) == 0)
+			return true;
+	}
+	return false;
+}
+
+struct tlsa_text tlsa_text(const char *host, const uint8_t *pin)
+{
+	struct tlsa_text text = {.value = ""};
+
+	snprintf(text.name, sizeof text.name, "_25._tcp.%.*s", DOMAIN_LENGTH_MAX, host);
+	if (pin == NULL)
+		return text;
+	snprintf(text.value, sizeof text.value, "3 1 1 ");
+	for (unsigned i = 0; i < PIN_SIZE; i++)
+		snprintf(text.value + strlen(text.value), sizeof "ff", "%02x", pin[i]);
+	return text;
+}
