@@ -45,9 +45,9 @@ def run_until_killed(machine, line):
     return output if re.search(r"status \d+\n\Z", output) else None
 
 
-def run_with_interruptions(machine, line):
+def run_with_interruptions(machine, line, tested_points=""):
     """Returns the output of the last run, which must succeed or find nothing left to undo."""
-    machine.write("/run/points", "")
+    machine.write("/run/points", tested_points)
     for program in ("mv", "rm", "systemctl", "tincd"):
         machine.write(f"/run/wrappers/{program}", WRAPPER, 0o755)
     for _ in range(RUNS_MAX):
@@ -55,7 +55,7 @@ def run_with_interruptions(machine, line):
             break
     points = machine.read("/run/points")
     print(f"{machine.name}# {line}\nKilled after:\n{points}Last run:\n{output}")
-    assert points and output
+    assert points != tested_points and output
     assert output.endswith("status 0\n") or "nothing to undo" in output
     return output
 
@@ -93,6 +93,7 @@ class TestHomeAndVps:
     def test_setup_relay_on_a_new_server(self, community):
         run_with_interruptions(community["vps"], f"meshctl setup relay {NEW_SERVER} --name vps --pool {POOL}")
         assert is_listening(community["vps"], 25) and is_listening(community["vps"], 655)
+        community.relay_points = community["vps"].read("/run/points")
 
     def test_init_with_a_key_line(self, community):
         line = f"meshctl init {NEW_SERVER} --allow {community.key_line('vps')}"
@@ -159,7 +160,7 @@ class TestHomeAndVps:
         luz.sh("meshctl config set certificate none")
         move = luz.sh("meshctl setup relay --yes", check=False).partition("To continue setup")[0]
         luz.run("sh", "-ec", "\n".join(re.findall(r"^  (.*)$", move, re.M)))
-        run_with_interruptions(luz, "meshctl setup relay --yes")
+        run_with_interruptions(luz, "meshctl setup relay --yes", community.relay_points)
         send_through(community, "luz")
 
     def test_setup_vpn(self, community):
