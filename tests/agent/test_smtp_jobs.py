@@ -293,6 +293,13 @@ def test_sends_alerts_and_notices_via_exit_without_mail_server(job, exit_eva):
     assert len(received) == 2
 
 
+def test_alert_can_be_sent_from_another_domain(job, exit_eva):
+    received, replies = [], {"MAIL": "550 No", "MAIL FROM:<postmaster@spare.test>": "250 Ok"}
+    with serving(scripted(replies, received), port=2587):
+        job("alert", subjects=["ana.test"], kind="firing", sender_domain="spare.test")
+    assert email.message_from_bytes(received[0])["From"] == "meshd <postmaster@spare.test>"
+
+
 def test_alert_falls_back_to_postmaster_if_exits_fail(job, exit_eva):
     received = []
     with serving(scripted({"RCPT": "450 4.7.1 Limit"}), port=2587):

@@ -175,6 +175,15 @@ def test_counts_consecutive_deferrals_and_rejections(home, server):
     sandbox.wait_until("they are counted", lambda: counts() == [(2, "450 B"), (1, "554 C")], interval=0.02)
 
 
+def test_recognizes_the_retry_of_a_deferred_message(home, server):
+    server.replies = {".": "451 A"}
+    relay = home.connect()
+    for _ in range(2):
+        relay.send(live=True)
+    sandbox.wait_until("both are counted", lambda: status()["streaks"]["deferred"]["count"] == 2)
+    assert len(status()["streaks"]["waiting"]["entries"]) == 1
+
+
 def test_sessions_leak_no_descriptors_or_files(log, home, server):
     def descriptors():
         return len(os.listdir(f"/proc/{home.process.pid}/fd"))

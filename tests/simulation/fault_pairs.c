@@ -60,6 +60,7 @@ static const struct serious {
 static struct {
 	unsigned messages[ALERT_KINDS];
 	bool names[FINDING_CODES];
+	struct domain_name sender; /* of the latest message */
 } inbox;
 
 /* --- The world --- */
@@ -128,6 +129,7 @@ static void answer_ingress(struct ingress_status *report)
 static void receive(const struct alert_request *alert)
 {
 	inbox.messages[alert->kind]++;
+	inbox.sender = alert->sender_domain;
 	for (unsigned i = 0; i < alert->subjects.count && alert->kind == ALERT_FIRING; i++) {
 		enum finding_code code = finding_code_named(alert->subjects.names[i]);
 
@@ -268,4 +270,14 @@ static void a_standing_fault_silences_no_serious_one(void **state)
 	assert_int_equal(failures, 0);
 }
 
-UNIT_MAIN(T(a_standing_fault_silences_no_serious_one))
+static void alerts_are_sent_from_a_domain_that_passes_spf(void **state)
+{
+	(void)state;
+	start(POOL, DOMAINS);
+	assert_string_not_equal(inbox.sender.text, domains[SECOND].text);
+	change(&faults.zones[MAIN].lacks_spf, true);
+	assert_string_equal(inbox.sender.text, domains[SECOND].text);
+	cluster_teardown(NULL);
+}
+
+UNIT_MAIN(T(alerts_are_sent_from_a_domain_that_passes_spf), T(a_standing_fault_silences_no_serious_one))
