@@ -192,10 +192,9 @@ static bool is_first_outage(const struct alerts *alerts, const struct alert *ale
 static void note_failing(struct alerts *alerts, struct context *ctx, const struct alert_subject *subject)
 {
 	struct alert *alert = alert_for(alerts, subject);
-	int64_t unseen_ms = ctx->now.mono_ms - max_ms(alert->failing_ms, ctx->started_ms);
 
 	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
-	if (alert->is_hidden && unseen_ms >= ALERT_HIDDEN_MS) {
+	if (alert->is_hidden && ctx->now.mono_ms >= alert->hidden_ms + ALERT_HIDDEN_MS) {
 		alert->since_s = 0;
 		alert->reveals = 0;
 		alert->is_raised = alert->has_local_copy = false;
@@ -399,6 +398,8 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 
 		if (alert->is_failing)
 			continue;
+		if (!alert->is_hidden)
+			alert->hidden_ms = ctx->now.mono_ms;
 		if (alert->subject.is_outage)
 			alert->is_hidden = is_outage_hidden(alerts, alert, checks);
 		else

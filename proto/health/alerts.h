@@ -55,6 +55,7 @@ struct alert {
 	bool is_legacy;         /* saved by 2.1 or earlier, which recorded either the domain or the cause */
 	bool is_failing;        /* the subject was failing in the latest alerts_run() */
 	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
+	int64_t hidden_ms;      /* if `is_hidden`: since when (monotonic) */
 	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
 	uint64_t paused_s;      /* since when it is neither failing nor hidden (Unix time), or 0 */
 	bool has_relapsed;      /* it has failed again after such a pause */

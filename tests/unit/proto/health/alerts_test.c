@@ -566,8 +566,23 @@ static void reminds_daily_of_critical_problems_only(void **state)
 	}
 }
 
+static void a_problem_is_new_only_if_it_was_hidden_for_a_whole_day(void **state)
+{
+	(void)state;
+	warn(FINDING_EXIT_FAILS);
+	assert_int_equal(count_alerts(11), 1);
+	for (unsigned days = 0; days <= 1; days++) {
+		warnings = (struct warnings){.list = &warning, .hidden_count = 1};
+		assert_int_equal(run_after(ALERT_HIDDEN_MS, JOB_OK), NOTHING); /* as after a suspend */
+		assert_int_equal(count_alerts(days * 24 * 60), 0);
+		warnings = (struct warnings){.list = &warning, .count = 1};
+		assert_int_equal(count_alerts(11), days);
+	}
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
+UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
+        TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
         TEST(upgrade_does_not_repeat_an_outage_that_is_now_a_warning),
         TEST(alternating_causes_alert_once_each_and_resolve_together),
         TEST(a_server_that_is_mostly_down_alerts_once),
