@@ -16,6 +16,12 @@ static bool should_alert(const struct finding *finding)
 	return !finding_has_trait(finding->code, TRAIT_QUIET);
 }
 
+/* A doubtful MX host is only advice, unless it is new: a hijacker can add one and leave ours in place. */
+static bool has_new_mx_host(const struct path_check *check)
+{
+	return check->had_verified_mx && check->diagnosis.code == FINDING_MX_HOST_UNTESTED;
+}
+
 static void add(struct alert_subject **list, unsigned *count, const struct finding *finding, bool is_outage)
 {
 	struct alert_subject *subject = array_add(list, count, sizeof *subject);
@@ -40,7 +46,8 @@ unsigned alert_subjects_list(const struct context *ctx, const struct health_inpu
 	for (unsigned i = 0; i < checks->count; i++) {
 		const struct path_check *check = &checks->list[i];
 
-		if (should_alert(&check->diagnosis) && !path_check_is_unused(check))
+		if ((should_alert(&check->diagnosis) || has_new_mx_host(check)) &&
+		        !path_check_is_unused(check))
 			add(list, &count, warnings_root_cause(warnings, ctx, inputs, &check->diagnosis),
 			        check->state == EVIDENCE_BROKEN);
 	}

@@ -925,6 +925,8 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 			set_new(check, ctx, false);
 		check->step = find_step(&path, check);
 		check->had_our_mx |= !check->is_new && mx_points_to_us(&path);
+		check->had_verified_mx |=
+		        !check->is_new && check->stages[STAGE_MX].state == EVIDENCE_VERIFIED;
 		check->loss = find_loss(&path, check);
 		if (update_mx(check, path.mx))
 			mx_has_changed = true;

@@ -32,6 +32,7 @@ struct path_check {
 	bool is_pool_ready;        /* our name in the first pool can now replace the static MX */
 	bool is_new;               /* added while meshd was running, and has not worked yet; persisted */
 	enum setup_step step;      /* SETUP_NONE unless `diagnosis` is just the next step */
+	bool had_verified_mx;      /* STAGE_MX has been verified since startup, and after setup */
 	bool had_our_mx;           /* the MX has pointed to us since startup, and after setup */
 	/* Why it no longer does (TRAIT_DOMAIN_LOST), even if `diagnosis` is about another stage. */
 	struct finding loss;

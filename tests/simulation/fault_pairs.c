@@ -280,4 +280,22 @@ static void alerts_are_sent_from_a_domain_that_passes_spf(void **state)
 	cluster_teardown(NULL);
 }
 
-UNIT_MAIN(T(alerts_are_sent_from_a_domain_that_passes_spf), T(a_standing_fault_silences_no_serious_one))
+static void subtler_hijacks_alert_while_a_relay_is_dead(void **state)
+{
+	(void)state;
+	for (enum community community = STATIC_MX; community <= TWO_FRIENDS; community++) {
+		start(community, 1);
+		change(&faults.is_relay_dead, true);
+		cluster.world.mx_host = (struct audited_host){"mx.other.test", 5, .status = MX_HOST_ACCEPTS};
+		cluster_wait(DETECTION_S);
+		assert_true(inbox.names[FINDING_MX_HOST_UNTESTED]);
+		cluster.world.static_host.addresses[0] = cluster.nodes[PAZ].settings.public4;
+		cluster.world.static_host.address_count = 1;
+		cluster_wait(DETECTION_S);
+		assert_true(inbox.names[FINDING_MX_ADDRESSES_WRONG]);
+		cluster_teardown(NULL);
+	}
+}
+
+UNIT_MAIN(T(subtler_hijacks_alert_while_a_relay_is_dead), T(alerts_are_sent_from_a_domain_that_passes_spf),
+        T(a_standing_fault_silences_no_serious_one))
