@@ -139,6 +139,8 @@ class Operator:
             return findings[0]
 
         def is_repaired():
+            if any("meshctl dns" in each.remedy for each in self._followed):
+                self._check_if_due(name)  # as the list of records says at its end
             findings = doctor_findings(self._community, name, self._known)
             assert not findings, findings
             return True

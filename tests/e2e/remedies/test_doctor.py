@@ -10,7 +10,7 @@ from tests.support.community import RELAY, RELAY_CONFIG, with_yes_flag
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, pings
 
-pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=250), pytest.mark.usefixtures("fast_clock")]
 
 TINC = f"/etc/tinc/{NET}"
 
@@ -143,6 +143,7 @@ def test_tinc_connects_to_one_of_two_peers(community, luz, operator):
 @pytest.mark.remedy("doctor:spf_mx")
 def test_the_spf_record_relies_on_the_mx(community, operator):
     community.add_records(LUZ, '@ TXT "v=spf1 mx -all"')
+    wait_until("the resolver has the record", lambda: community.dig(LUZ, "TXT"), interval=1)
     community.check("luz")
     operator.repair("luz")
     assert f'"v=spf1 ip4:{community["luz"].public} mx -all"' in community.zones[LUZ]
