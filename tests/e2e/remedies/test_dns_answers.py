@@ -10,7 +10,7 @@ from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.world import EXTERNAL, NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=600), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 
 def block_outbound_port_25(machine):

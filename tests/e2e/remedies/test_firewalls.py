@@ -8,7 +8,7 @@ from tests.support import sandbox
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 
-pytestmark = [pytest.mark.sandbox(seconds=380), pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=290), pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.fixture

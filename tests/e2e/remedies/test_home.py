@@ -6,7 +6,7 @@ import pytest
 from tests.e2e.scenario import EVA, LUZ
 from tests.support.world import NET
 
-pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=280), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.fixture

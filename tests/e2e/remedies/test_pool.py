@@ -10,7 +10,7 @@ from tests.e2e.remedies.relay_faults import wait_for_state
 from tests.support import sandbox
 from tests.support.world import NET, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=480), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=260), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 NSD_CONF = "/etc/nsd/nsd.conf.d/meshd.conf"
 

@@ -10,7 +10,7 @@ from tests.support.community import RELAY
 from tests.support.sandbox import wait_until
 from tests.support.world import RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=320), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=170), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.mark.remedy("relay_withdrawn")

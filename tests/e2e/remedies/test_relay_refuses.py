@@ -11,7 +11,7 @@ from tests.support.community import RELAY, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, RESOLVER
 
-pytestmark = [pytest.mark.sandbox(seconds=620), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=340), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 REFUSE_ALL = "check_client_access static:{550 5.7.1 Go away}"
 

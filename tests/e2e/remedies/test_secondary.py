@@ -8,7 +8,7 @@ import pytest
 from tests.e2e.remedies.helpers import delete_record, dump_pool, nsd_zone, write_zone
 from tests.support.world import EXTERNAL, POOL, POOL_PARENT
 
-pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
 SECONDARY_CONF, SECONDARY_ZONE = "/etc/nsd/nsd.conf.d/pool.conf", "/var/lib/nsd/pool"
 

@@ -13,7 +13,7 @@ from tests.support.prometheus import Prometheus
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-pytestmark = [pytest.mark.sandbox(seconds=380), pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=290), pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.mark.remedy("mta_down")
