@@ -51,7 +51,6 @@ static const struct field mx_answer_fields[] = {
         DOMAIN_FIELD(struct mx_answer, domain),
         KEYWORD_FIELD(struct mx_answer, status, mx_statuses),
         REASON_FIELD(struct mx_answer, reason),
-        FLAG_FIELD(struct mx_answer, is_served_only_here),
         KEYWORD_FIELD(struct mx_answer, sts, sts_records),
         LIST_FIELD(struct mx_answer, records, record_count, MX_RECORDS_MAX, &mx_record_schema),
 };

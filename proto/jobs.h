@@ -128,8 +128,7 @@ enum sts_record { STS_RECORD_ABSENT, STS_RECORD_PRESENT, STS_RECORD_UNKNOWN };
 struct mx_answer {
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	enum mx_lookup_status status;
-	struct reason reason;     /* why the lookup failed; unset if MX_LOOKUP_OK */
-	bool is_served_only_here; /* a local domain whose name servers are all on this machine */
+	struct reason reason; /* why the lookup failed; unset if MX_LOOKUP_OK */
 	enum sts_record sts;
 	struct mx_record *records; /* sorted by preference, then host; empty if there is no MX */
 	unsigned record_count;

@@ -67,19 +67,10 @@ bool setup_lacks_outbound(const struct settings *settings, const struct health_i
 	return false;
 }
 
-static bool has_only_local_servers(const struct domain_audit *audit)
-{
-	for (unsigned i = 0; i < audit->server_count; i++) {
-		if (!audit->servers[i].is_local)
-			return false;
-	}
-	return audit->server_count > 0;
-}
-
 bool setup_lacks_secondary_dns(const struct domain_auditor *auditor)
 {
 	for (unsigned i = 0; i < auditor->count; i++) {
-		if (has_only_local_servers(&auditor->list[i].audit))
+		if (audit_has_only_local_servers(&auditor->list[i].audit))
 			return true;
 	}
 	return false;

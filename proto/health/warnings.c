@@ -221,6 +221,7 @@ static void check_domain_dns(struct warning_scan *scan)
 	for (unsigned i = 0; i < scan->checks->count; i++) {
 		const char *domain = scan->checks->list[i].domain;
 		const struct mx_status *mx = mx_monitor_get(scan->inputs->mx_monitor, domain);
+		const struct audited_domain *entry = domain_auditor_get(scan->inputs->auditor, domain);
 		struct finding silent = domain_find_silent_server(scan->inputs, domain);
 
 		/* An IPv6-only server is untested from here, and matters only if the others lack a quorum. */
@@ -229,7 +230,7 @@ static void check_domain_dns(struct warning_scan *scan)
 
 		if (silent.code != FINDING_NONE && !is_harmless)
 			warning_put(scan, silent);
-		if (mx != NULL && mx->is_served_only_here)
+		if (entry != NULL && audit_has_only_local_servers(&entry->audit))
 			finding_set_name(
 			        warning_add(scan, FINDING_DNS_SELF_HOSTED_ONLY, NULL, NULL)->domain, domain);
 	}

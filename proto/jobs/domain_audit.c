@@ -87,3 +87,12 @@ const struct audited_host *audit_find_host(const struct domain_audit *audit, con
 	}
 	return strcmp(audit->planned.name, name) == 0 ? &audit->planned : NULL;
 }
+
+bool audit_has_only_local_servers(const struct domain_audit *audit)
+{
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (!audit->servers[i].is_local)
+			return false;
+	}
+	return audit->server_count > 0;
+}

@@ -102,4 +102,7 @@ struct domain_audit {
 /* Returns the host called `name`, which may be the planned one, or NULL. */
 const struct audited_host *audit_find_host(const struct domain_audit *audit, const char *name);
 
+/* Returns true if all of the domain's name servers run on this machine. */
+bool audit_has_only_local_servers(const struct domain_audit *audit);
+
 extern const struct schema mx_record_schema, domain_audit_schema;

@@ -283,7 +283,6 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, const 
 	status->names_a_key = false;
 	for (unsigned i = 0; i < answer->record_count; i++)
 		status->names_a_key |= key16_parse_label(answer->records[i].host, (uint8_t[KEY16_SIZE]){0});
-	status->is_served_only_here = answer->is_served_only_here;
 	store_pool_records(status, ctx->settings, answer);
 	store_preferred(ctx->settings, status, answer, owner_record);
 }

@@ -51,8 +51,7 @@ struct mx_status {
 	unsigned record_count;
 	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;
-	bool is_served_only_here; /* a local domain whose name servers are all on this machine */
-	enum sts_record sts;      /* whether a local domain has an MTA-STS record; kept if the lookup fails */
+	enum sts_record sts; /* whether a local domain has an MTA-STS record; kept if the lookup fails */
 	/* Local domains only: MX records that point to an individual relay in a pool, or to KEY16.POOL. */
 	struct mx_record *pool_records;
 	unsigned pool_record_count;

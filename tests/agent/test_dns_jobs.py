@@ -221,21 +221,12 @@ def test_looks_up_mta_sts_for_local_domains_only(net, job, text, sts):
     assert job("mx-lookup", domains=[DOMAIN])["answers"][0]["sts"] == "unknown"
 
 
-@pytest.mark.parametrize(
-    "addresses, more, domains, is_only_here",
-    [
-        ([PUBLIC, LOCAL6], "", DOMAIN, True),
-        ([PUBLIC, ONE], "", DOMAIN, False),
-        ([PUBLIC, LOCAL6], "luz NS ns3.luz", DOMAIN, False),
-        ([PUBLIC, LOCAL6], "", "", False),
-    ],
-)
-def test_queries_local_name_server_on_loopback(net, job, addresses, more, domains, is_only_here):
-    configure(f"public_address {PUBLIC} {LOCAL6}", domains)
-    host(net, dict.fromkeys(addresses, MX), parent=more)
+def test_queries_local_name_server_on_loopback(net, job):
+    configure(f"public_address {PUBLIC} {LOCAL6}", DOMAIN)
+    host(net, dict.fromkeys([PUBLIC, LOCAL6], MX))
     net.zones["127.0.0.1"] = net.zones[PUBLIC]
     [answer] = job("mx-lookup", domains=[DOMAIN])["answers"]
-    assert (records_of(answer), answer["is_served_only_here"]) == (MX_RECORDS, is_only_here)
+    assert records_of(answer) == MX_RECORDS
 
 
 def test_queries_local_name_server_on_internal_address_behind_nat(net, job, look_up):

@@ -89,7 +89,6 @@ def test_adding_friends_domain_requires_force(server, key_line_of, answer, is_ta
     found = {
         "domain": "b.example",
         "status": "ok",
-        "is_served_only_here": False,
         "sts": "absent",
         "records": records,
     }

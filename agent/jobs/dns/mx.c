@@ -144,25 +144,6 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 	free(rrsets);
 }
 
-/* Returns true if all of the zone's name server addresses belong to this machine. */
-static bool is_served_only_here(struct dns_client *client, struct dns_zone *zone)
-{
-	const struct settings *settings = client->settings;
-
-	for (unsigned i = 0; i < zone->server_count; i++) {
-		const struct dns_server *server = dns_zone_server(client, zone, i);
-
-		if (server->address_count == 0)
-			return false;
-		for (unsigned k = 0; k < server->address_count; k++) {
-			if (address_compare(&server->addresses[k], &settings->public4) != 0 &&
-			        address_compare(&server->addresses[k], &settings->public6) != 0)
-				return false;
-		}
-	}
-	return true;
-}
-
 /* Tests whether a TXT record starts with the MTA-STS version tag. */
 static bool is_sts_record(const ldns_rr *record)
 {
@@ -210,8 +191,6 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 		return;
 	}
 	find_quorum(&client, &zone, answer);
-	answer->is_served_only_here =
-	        config_claims(client.settings, answer->domain) && is_served_only_here(&client, &zone);
 	if (answer->status == MX_LOOKUP_OK && config_claims(client.settings, answer->domain))
 		answer->sts = look_up_sts(&client, answer->domain);
 }

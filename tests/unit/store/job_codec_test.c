@@ -13,9 +13,7 @@
 #define PIN "'c6ce5f796115921afe158021f045e7c6d6820383191907ff6add8b3f502082a1'"
 #define HOP(address, port, pins)                                                                             \
 	"'next_hop':{'address':" address ",'home':{'port':" port ",'pins':[" pins "]}}"
-#define MX(domain, records)                                                                                  \
-	"{'domain':'" domain                                                                                 \
-	"','status':'ok','is_served_only_here':false,'sts':'absent','records':[" records "]}"
+#define MX(domain, records) "{'domain':'" domain "','status':'ok','sts':'absent','records':[" records "]}"
 
 struct sample {
 	enum job type;

@@ -411,8 +411,8 @@ static void inject_faults(enum node_index node, struct job_result *result)
 	if (result->type == JOB_HOME_QUEUE) {
 		result->queue.outbound = array_copy(&stuck, 1, sizeof stuck);
 		result->queue.outbound_count = 1;
-	} else if (result->type == JOB_MX_LOOKUP) {
-		result->mx.answers->is_served_only_here = true;
+	} else if (result->type == JOB_DOMAIN_AUDIT) {
+		result->domain_audit.servers[0].is_local = result->domain_audit.servers[1].is_local = true;
 	} else if (result->type == JOB_MX_HERE) {
 		here.records = array_copy(&record, 1, sizeof record);
 		result->mx = (struct mx_result){array_copy(&here, 1, sizeof here), 1};
