@@ -138,7 +138,7 @@ static bool may_claim(const struct cli *cli)
 /* Relays look up the recipient's domain as the sender spelled it, and know only its ASCII form. */
 static void warn_if_internationalized(const char *domain)
 {
-	if (strncmp(domain, "xn--", strlen("xn--")) != 0 && strstr(domain, ".xn--") == NULL)
+	if (!domain_is_internationalized(domain))
 		return;
 	fprintf(stderr,
 	        _("Warning: %s is an internationalized domain (IDN).\n"

@@ -78,6 +78,7 @@ static const struct code_text note_texts[] = {
         {"old_mx", N_("Keep the old MX, and any mailboxes there, until the new one has worked and caches "
                       "have expired. To see when it can go, run:\n"
                       "  meshctl dns --move {domain}")},
+        {"idn", N_("Keep the old MX, because relays defer mail to the Unicode spelling of {domain}.")},
         {"loses_spf", N_("Without its MX record, {host} no longer passes SPF as \"mx\", so stop sending mail "
                          "through it first.")},
         {"own_sender", N_("{host} passes SPF because it is an MX host, and it may be this server. Delete its "

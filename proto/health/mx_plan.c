@@ -306,6 +306,8 @@ static struct mx_step judge_after_move(
 
 	if (host->status == MX_HOST_REFUSES)
 		return step_of(DNS_STATE_REMOVE, may_pass_spf_as_mx(planner, host) ? "loses_spf" : NULL);
+	if (domain_is_internationalized(planner->check->domain))
+		return step_of(DNS_STATE_KEEP, "idn");
 	/* The MTA-STS policy may allow no other host. */
 	if (mx == NULL ||
 	        (mx->sts != STS_RECORD_ABSENT && !mx_tls_policy_omits(&planner->audit->tls, host->name)))

@@ -145,6 +145,11 @@ struct domain_name mail_address_domain(const char *address)
 	return domain;
 }
 
+bool domain_is_internationalized(const char *name)
+{
+	return strncmp(name, "xn--", strlen("xn--")) == 0 || strstr(name, ".xn--") != NULL;
+}
+
 enum member_name_error member_name_diagnose(const char *name, size_t length)
 {
 	if (length == 0)

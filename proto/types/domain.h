@@ -69,6 +69,9 @@ enum domain_error domain_diagnose(const char *name, size_t length);
 /* Returns RESULT_OK if domain_diagnose() finds no error, else RESULT_BAD_NAME. */
 enum result domain_check(const char *name, size_t length);
 
+/* Returns true if any label of a valid domain is in Punycode (RFC 5890 2.3.2.1). */
+bool domain_is_internationalized(const char *name);
+
 /* Returns a copy of `name`, padded with NULs. It must have at most DOMAIN_LENGTH_MAX bytes. */
 struct domain_name domain_name_of(struct bytes name);
 

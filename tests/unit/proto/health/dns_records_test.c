@@ -34,6 +34,8 @@ static void complete_result(enum node_index node, struct job_result *result)
 	if (result->type == JOB_DOMAIN_AUDIT && policy_host.name[0] != '\0')
 		result->domain_audit.tls = (struct tls_audit){
 		        STS_MODE_ENFORCE, array_copy(&policy_host, 1, sizeof policy_host), 1};
+	if (result->mx.count > 0)
+		finding_set_name(result->mx.answers->domain, cluster.nodes[LUZ].settings.domains->text);
 	result->exit_names = vps.names;
 	result->spf = (struct spf_result){
 	        .senders = {{.address = cluster.nodes[EVA].settings.public4,
@@ -237,6 +239,21 @@ static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **sta
 	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
 	publish(1 << PAZ, 0);
 	assert_records("missing A, missing A, remove A, keep MX10");
+}
+
+static void internationalized_domain_keeps_its_old_mx(void **state)
+{
+	static const struct domain_name domain = {"xn--and-6ma2c.test"};
+
+	(void)state;
+	cluster.nodes[LUZ].settings.domains = &domain;
+	hide_home();
+	options.is_moving = true;
+	publish(BOTH, 0);
+	cluster_run(120);
+	cluster_wait(NEGATIVE_TTL_S);
+	assert_records("keep MX10");
+	assert_code("ok");
 }
 
 static void tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail(void **state)
@@ -458,6 +475,7 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
 
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
+        RECORDS_TEST(internationalized_domain_keeps_its_old_mx),
         RECORDS_TEST(tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail),
         RECORDS_TEST(pins_are_required_only_with_dane), RECORDS_TEST(mx_waits_while_dane_is_unknown),
         RECORDS_TEST(relay_in_the_policy_needs_a_certificate_tlsa_and_consent),
