@@ -21,6 +21,13 @@ bool mx_guard_may_miss_dane(const struct context *ctx, const struct health_input
 	return dane != NULL && dane->status == DANE_UNKNOWN && !is_unsigned && !pool_is_signed(ctx, inputs);
 }
 
+bool mx_guard_pool_lacks_dane(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	return mx_tls_uses_dane(inputs, domain) && ctx->settings->pool_count > 0 &&
+	       !pool_is_signed(ctx, inputs);
+}
+
 struct finding mx_guard_before_change(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx)
 {
@@ -29,8 +36,7 @@ struct finding mx_guard_before_change(
 	if (dane == NULL || mx->sts == STS_RECORD_UNKNOWN)
 		return finding_pending("mx", NULL);
 	/* A static MX keeps the protection, because its TLSA records are published first. */
-	if (dane_find_host(dane, true) != NULL && ctx->settings->pool_count > 0 &&
-	        !pool_is_signed(ctx, inputs))
+	if (mx_guard_pool_lacks_dane(ctx, inputs, mx->domain))
 		return plain_finding(FINDING_MX_WOULD_LOSE_DANE);
 	if (mx->sts == STS_RECORD_PRESENT && !mx_tls_policy_permits_relays(ctx, inputs, mx->domain))
 		return plain_finding(FINDING_MX_STS_POLICY);

@@ -9,6 +9,10 @@
 
 #include "proto/health/relay_health.h"
 
+/* Returns true if the domain uses DANE, which our name in the pool cannot offer because it is unsigned. */
+bool mx_guard_pool_lacks_dane(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
 /* Returns why adding our name to the MX now could break delivery or DANE protection, or FINDING_NONE. */
 struct finding mx_guard_before_change(
         const struct context *ctx, const struct health_inputs *inputs, const struct mx_status *mx);

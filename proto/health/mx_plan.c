@@ -190,6 +190,8 @@ static bool can_move(const struct planner *planner)
 
 	if (!planner->plan.is_published)
 		return planner->is_moving && planner->plan.is_due;
+	if (!check->is_static && mx_guard_pool_lacks_dane(planner->ctx, planner->inputs, check->domain))
+		return false;
 	/* Both of these are faults of another MX record, which the move cures. */
 	return planner->is_moving &&
 	       (check->state != EVIDENCE_BROKEN || check->diagnosis.code == FINDING_MX_HOST_HARMFUL ||

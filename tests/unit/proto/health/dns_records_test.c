@@ -184,6 +184,20 @@ static void move_promotes_a_working_backup_and_keeps_this_server(void **state)
 	assert_records("missing A, missing A, remove A, keep MX10");
 }
 
+static void unsigned_pool_is_not_promoted_past_a_host_with_dane(void **state)
+{
+	(void)state;
+	cluster.world.mx[0] = (struct mx_record){10, "old.test"};
+	cluster.world.mx[1] = cluster_mx(50, LUZ, "");
+	cluster.world.mx_host =
+	        (struct audited_host){.name = "old.test", .preference = 10, .status = MX_HOST_OURS};
+	options = (struct dns_options){.is_moving = true};
+	assert_records("change MX5, keep MX10");
+	cluster.world.dane =
+	        (struct dane_answer){.status = DANE_SIGNED, .hosts = {{"old.test", true}}, .host_count = 1};
+	assert_records("keep MX10");
+}
+
 static void misspelled_name_is_replaced(void **state)
 {
 	const char *key = own_mx.host;
@@ -470,6 +484,7 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(second_mx_may_get_the_mail_of_a_server_without_a_public_address),
         RECORDS_TEST(implicit_mx_counts_as_another_server_but_null_mx_does_not),
         RECORDS_TEST(move_promotes_a_working_backup_and_keeps_this_server),
+        CLUSTER_TEST(unsigned_pool_is_not_promoted_past_a_host_with_dane),
         RECORDS_TEST(misspelled_name_is_replaced),
         RECORDS_TEST(server_that_sends_directly_keeps_its_spf_pass),
         RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
