@@ -65,7 +65,8 @@ static enum exit_status fetch_records(const struct cli *cli, const struct reques
 static bool ask_to_move(const char *domain)
 {
 	print_wrapped_with(stdout, 0,
-	        _("Mail for %s may now go to another server. Once it uses your relays, mail for mailboxes "
+	        _("Mail for %s might currently go to another server. Once it uses your relays, mail for "
+	          "mailboxes "
 	          "that "
 	          "exist only there will bounce, and any filtering service will be bypassed."),
 	        domain);

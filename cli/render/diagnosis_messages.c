@@ -14,7 +14,8 @@ static const char dane_caveat[] =
 /* Registrars often move an expired domain to their own name servers. */
 static const char unused_relays_impact[] =
         N_("{if established}If {domain} used to work, first check that it has not expired or been parked.\n"
-           "{if undecided}Its mail may now go to a provider or a spam filter. Your relays would bypass that "
+           "{if undecided}Its mail might currently go to a provider or a spam filter. Your relays would "
+           "bypass that "
            "server, so they stay out of DNS until you confirm that all the mailboxes are here.");
 
 const char dns_remedy[] = N_("To see what to change in DNS, run:\n"
