@@ -156,6 +156,7 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	const char *member = field_text(field_object(finding, "member"), "name");
 
 	json_object_set_new(values, "if count", json_boolean(field_integer(finding, "count") > 0));
+	json_object_set_new(values, "if several", json_boolean(field_integer(finding, "count") > 1));
 	json_object_set_new(values, "if domain", json_boolean(!field_equals(finding, "domain", "")));
 	json_object_set_new(
 	        values, "if undecided", json_boolean(dns_awaits_answer(view, field_text(finding, "domain"))));

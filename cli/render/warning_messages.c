@@ -224,6 +224,7 @@ const struct message_template warning_templates[] = {
                 .headline = N_("SPF for {domain} is missing an exit"),
                 .text = N_("The SPF record for {domain} does not include your exit {member} ({address}). "
                            "Your mail may be rejected or marked as spam."),
+                .impact = N_("{if several}In all, {count} of your exits are missing from it."),
                 .quote = N_("The record is invalid:"),
                 .remedy = dns_remedy,
         },

@@ -22,11 +22,19 @@ static bool has_new_mx_host(const struct path_check *check)
 	return check->had_verified_mx && check->diagnosis.code == FINDING_MX_HOST_UNTESTED;
 }
 
+static uint64_t extent_of(const struct finding *finding)
+{
+	if (finding->code == FINDING_RELAY_FAILS) /* bouncing or losing mail is worse than deferring it */
+		return finding_has_detail(finding, canary_outcome_names[CANARY_REFUSED]) ||
+		       finding_has_detail(finding, canary_outcome_names[CANARY_ACCEPTED]);
+	return finding_has_trait(finding->code, TRAIT_GROWS) ? finding->count : 0;
+}
+
 static void add(struct alert_subject **list, unsigned *count, const struct finding *finding, bool is_outage)
 {
 	struct alert_subject *subject = array_add(list, count, sizeof *subject);
 
-	*subject = (struct alert_subject){.is_outage = is_outage};
+	*subject = (struct alert_subject){.is_outage = is_outage, .extent = extent_of(finding)};
 	snprintf(subject->cause, sizeof subject->cause, "%s", finding_type(finding->code)->name);
 	if (finding->detail != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL))
 		snprintf(subject->detail, sizeof subject->detail, "%s", finding->detail);

@@ -17,11 +17,11 @@ struct alert_subject {
 	char detail[ALERT_WORD_SIZE];     /* only with TRAIT_PER_DETAIL */
 	char member[KEY_POOL_LENGTH + 1]; /* KEY16 */
 	char domain[DOMAIN_LENGTH_MAX + 1];
-	bool is_outage; /* it breaks `domain`; a warning that turns into an outage is a new subject */
+	bool is_outage;  /* it breaks `domain`; a warning that turns into an outage is a new subject */
+	uint64_t extent; /* how bad it is; not part of the identity, but a rise is reported again */
 };
 
-/* Sets `*list`, which the caller frees, to the failing subjects, and returns their number. Some may repeat.
- */
+/* Sets `*list`, which the caller frees, to the failing subjects, which may repeat. Returns their number. */
 unsigned alert_subjects_list(const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks, const struct warnings *warnings, struct alert_subject **list);
 

@@ -20,6 +20,7 @@ static const struct field record_fields[] = {
         FIELD(FIELD_STRING, struct alert, subject.domain, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct alert, subject.is_outage, 0, .is_appended = true),
         FIELD(FIELD_UINT, struct alert, sent_s, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct alert, subject.extent, INT64_MAX, .is_appended = true),
 };
 static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
 
@@ -189,6 +190,21 @@ static bool is_first_outage(const struct alerts *alerts, const struct alert *ale
 	return alert->subject.is_outage;
 }
 
+/* Reopens an alert whose problem has been worse than reported for ALERT_DELAY_S. */
+static void note_extent(struct alert *alert, const struct context *ctx, uint64_t extent)
+{
+	if (extent <= alert->subject.extent)
+		alert->worse_ms = 0;
+	else if (alert->worse_ms == 0)
+		alert->worse_ms = max_ms(ctx->now.mono_ms, 1);
+	else if (ctx->now.mono_ms >= alert->worse_ms + ALERT_DELAY_S * 1000L)
+		alert->is_raised = alert->has_local_copy = false;
+	if (!was_reported(alert)) {
+		alert->subject.extent = extent;
+		alert->worse_ms = 0;
+	}
+}
+
 static void note_failing(struct alerts *alerts, struct context *ctx, const struct alert_subject *subject)
 {
 	struct alert *alert = alert_for(alerts, subject);
@@ -207,6 +223,7 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 		alert->since_s += now_s(ctx) - alert->paused_s;
 		alert->has_relapsed = true;
 	}
+	note_extent(alert, ctx, subject->extent);
 	alert->is_failing = true;
 	alert->is_hidden = false;
 	alert->paused_s = 0;
@@ -240,20 +257,23 @@ static bool is_successor(const struct alert *alert, const struct alert *legacy)
  */
 static void migrate(struct alerts *alerts, struct context *ctx, struct alert *legacy)
 {
-	bool is_settled = false;
+	bool is_settled = false, has_warning = false;
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		const struct alert *alert = &alerts->list[i];
 
 		if (alert->is_failing && is_successor(alert, legacy)) {
 			legacy->is_hidden = true;
+			has_warning |= !alert->subject.is_outage;
 			is_settled |= has_lasted(alert, ctx);
 		}
 	}
 	for (unsigned i = 0; i < alerts->count && is_settled; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		if (alert->is_failing && is_successor(alert, legacy)) {
+		/* If a silent relay accounts for the old alert, an outage may be news. */
+		if (alert->is_failing && is_successor(alert, legacy) &&
+		        !(has_warning && alert->subject.is_outage)) {
 			alert->is_raised |= legacy->is_raised;
 			alert->has_local_copy |= legacy->has_local_copy;
 			alert->sent_s = now_s(ctx);

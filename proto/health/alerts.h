@@ -59,6 +59,7 @@ struct alert {
 	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
 	uint64_t paused_s;      /* since when it is neither failing nor hidden (Unix time), or 0 */
 	bool has_relapsed;      /* it has failed again after such a pause */
+	int64_t worse_ms;       /* since when it exceeds the reported `extent` (monotonic), or 0 */
 	int64_t quiet_until_ms; /* no alert before this time (monotonic) */
 	unsigned reveals;       /* how often it has reappeared after being hidden */
 	bool is_in_request;     /* included in the running JOB_ALERT */

@@ -51,6 +51,7 @@ enum finding_trait {
 	TRAIT_REPORTED = 1 << 5,     /* rests on the queue reports of `member` */
 	TRAIT_OUTBOUND = 1 << 6,     /* can be tested even while inbound mail fails */
 	TRAIT_DOMAIN_LOST = 1 << 7,  /* DNS does not direct the domain's mail to us */
+	TRAIT_GROWS = 1 << 8,        /* a higher `count` is a new alert */
 };
 
 enum finding_code {

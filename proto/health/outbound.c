@@ -109,10 +109,15 @@ struct spf_health outbound_spf(
 		senders += target->address.length > 0;
 		if (sender == NULL || sender->is_former)
 			continue;
-		if (sender->is_listed)
+		if (sender->is_listed) {
 			listed++;
-		else if (health.missing_exit == NULL || is_failing(ctx, health.missing_exit))
-			health = (struct spf_health){EVIDENCE_BROKEN, seen->value, target, seen->reason};
+			continue;
+		}
+		health.state = EVIDENCE_BROKEN;
+		health.found = seen->value;
+		health.missing_count++;
+		if (health.missing_exit == NULL || is_failing(ctx, health.missing_exit))
+			health.missing_exit = target;
 	}
 	if (senders > 0 && listed == senders)
 		health.state = EVIDENCE_VERIFIED;
@@ -298,6 +303,7 @@ static void check_spf(struct warning_scan *scan, const char *domain)
 	finding = warning_add(scan, FINDING_SPF_LACKS_EXIT, health.missing_exit->key, &health.found->error);
 	finding_set_name(finding->domain, domain);
 	finding->address = health.missing_exit->address;
+	finding->count = health.missing_count;
 }
 
 static void check_former_exits(struct warning_scan *scan, const char *domain)

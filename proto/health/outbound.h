@@ -29,6 +29,7 @@ struct spf_health {
 	const struct spf_result *found;         /* the lookup result, if broken */
 	const struct exit_target *missing_exit; /* if broken: an unlisted exit, preferably a working one */
 	const struct reason *reason;            /* why the last lookup failed; else empty */
+	unsigned missing_count;                 /* number of unlisted exits */
 };
 
 /* Returns true if the operator has configured an exit or enabled the smarthost port. */

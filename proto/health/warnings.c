@@ -21,6 +21,7 @@
 #include "proto/util/assert.h"
 
 enum {
+	STANDING_MS = 3600 * 1000,     /* by then, every test has shown the symptoms of a fault */
 	RESOLVER_GRACE_MS = 30000,     /* warn only after several lookups have failed, at 5 s each */
 	OWN_ADDRESS_GRACE_MS = 45000,  /* time for friends' VPN monitors to report our public address */
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because silent requesters are skipped */
@@ -570,17 +571,34 @@ static bool is_explained(const struct warning_scan *scan, const struct finding *
 	return false;
 }
 
+/* Returns true if an exit has failed long after the same machine's relay did, and so for another reason. */
+static bool is_later_exit_failure(
+        const struct warning_scan *scan, const struct warnings *before, const struct finding *warning)
+{
+	if (warning->code != FINDING_EXIT_FAILS || peers_up(scan->inputs->peers, warning->member) == NULL)
+		return false;
+	for (unsigned i = 0; i < before->count; i++) {
+		const struct finding *cause = &before->list[i];
+
+		if (finding_explains(cause, false, warning) &&
+		        scan_is_older_than(scan, cause->since_ms, STANDING_MS))
+			return find_same(before->list + before->count, before->hidden_count, warning) == NULL;
+	}
+	return false;
+}
+
 /*
  * Moves the warnings whose cause is present (findings.def) past the end of the list, and returns how many
  * there are. A hidden warning still explains others.
  */
-static unsigned hide_explained(struct warning_scan *scan)
+static unsigned hide_explained(struct warning_scan *scan, const struct warnings *before)
 {
 	bool is_hidden[WARNINGS_MAX] = {false};
 	unsigned total = scan->count;
 
 	for (unsigned i = 0; i < total; i++)
-		is_hidden[i] = is_explained(scan, &scan->list[i]);
+		is_hidden[i] = is_explained(scan, &scan->list[i]) &&
+		               !is_later_exit_failure(scan, before, &scan->list[i]);
 	scan->count = 0;
 	for (unsigned i = 0; i < total; i++) {
 		struct finding finding = scan->list[i];
@@ -663,7 +681,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_friend_requests(&scan);
 	check_unclaimed_domains(&scan);
 	absent_friend_warnings_add(&scan);
-	warnings->hidden_count = hide_explained(&scan);
+	warnings->hidden_count = hide_explained(&scan, warnings);
 	replace(warnings, ctx, &scan);
 }
 

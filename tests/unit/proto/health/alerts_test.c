@@ -404,6 +404,45 @@ static void upgrade_does_not_repeat_an_outage_that_is_now_a_warning(void **state
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
+static void upgrade_does_not_hide_an_outage_behind_a_silent_relay(void **state)
+{
+	(void)state;
+	restore_legacy("a.test");
+	warn(FINDING_RELAY_NOT_CONNECTED);
+	break_domain(0);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+}
+
+static void expect_one_more_alert(void)
+{
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void losing_yet_another_relay_alerts_again(void **state)
+{
+	(void)state;
+	warning.count = 2;
+	warn(FINDING_RELAYS_NOT_CONNECTED);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warning.count = 3;
+	expect_one_more_alert();
+	warning.count = 2;
+	for (unsigned i = 0; i < 2; i++)
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+}
+
+static void a_failing_relay_that_starts_to_bounce_alerts_again(void **state)
+{
+	(void)state;
+	warning.detail = "deferred";
+	warn(FINDING_RELAY_FAILS);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warning.detail = "refused";
+	expect_one_more_alert();
+}
+
 static void upgrade_does_not_resolve_a_retired_warning(void **state)
 {
 	static const char *const retired[] = {"ns_stale", "single_name_server"};
@@ -582,6 +621,8 @@ static void a_problem_is_new_only_if_it_was_hidden_for_a_whole_day(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
+        TEST(upgrade_does_not_hide_an_outage_behind_a_silent_relay),
+        TEST(losing_yet_another_relay_alerts_again), TEST(a_failing_relay_that_starts_to_bounce_alerts_again),
         TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
         TEST(upgrade_does_not_repeat_an_outage_that_is_now_a_warning),
         TEST(alternating_causes_alert_once_each_and_resolve_together),

@@ -563,6 +563,8 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 	        {FINDING_SPF_LACKS_EXIT, FINDING_OUTBOUND_DELAYED, "held", false},
 	        {FINDING_OFFLINE, FINDING_OUTBOUND_DELAYED, "held", false},
 	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, NULL, false},
+	        {FINDING_RELAY_FAILS, FINDING_MTA_DEFERS, "retries", false},
+	        {FINDING_MTA_DOWN, FINDING_MTA_DEFERS, "retries", true},
 	        {FINDING_MTA_DOWN, FINDING_MESSAGES_ON_HOLD, NULL, false},
 	};
 	const uint8_t key[KEY_SIZE] = {1};

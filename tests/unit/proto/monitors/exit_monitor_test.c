@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * luz sends through eva (cluster.h). Tests what luz concludes from its SPF records.
+ * luz sends through eva (cluster.h). Tests what luz concludes from its probes and SPF records.
  */
 #include "tests/unit/support/unit.h"
 
@@ -8,14 +8,15 @@
 
 #include "tests/unit/support/cluster.h"
 
-static bool lists_exit;          /* the record for luz.test has a term for eva; no other record does */
+static bool lists_exit; /* the record for luz.test has a term for eva; no other record does */
+static bool is_exit_down;
 static struct spf_sender former; /* the former exit in the latest request that had one */
 
 static void answer(enum node_index node, struct job_result *result)
 {
 	const struct spf_request *request = &cluster.request->spf;
 
-	result->exit_probe.is_accepted = true;
+	result->exit_probe.is_accepted = !is_exit_down;
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		if (strcmp(result->mx.answers[i].domain, "new.test") == 0)
 			result->mx.answers[i].record_count = 0;
@@ -35,6 +36,7 @@ static void use_exit(bool was_listed)
 	struct settings *settings = &cluster.nodes[LUZ].settings;
 
 	lists_exit = was_listed;
+	is_exit_down = false;
 	former = (struct spf_sender){.is_former = false};
 	cluster.tamper = answer;
 	cluster.nodes[EVA].settings.outbound_limit = 5;
@@ -87,6 +89,23 @@ static void unfinished_second_domain_needs_no_spf_yet(void **state)
 	assert_string_equal(cluster_warning(LUZ, FINDING_SPF_LACKS_EXIT)->domain, "luz.test");
 }
 
-UNIT_MAIN(STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
+static void failing_relay_hides_its_exit_only_if_they_failed_together(void **state)
+{
+	(void)state;
+	use_exit(false);
+	cluster.nodes[EVA].canary_fault = CANARY_DEFERRED;
+	is_exit_down = true;
+	cluster_wait(2L * 3600);
+	assert_non_null(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN));
+	assert_null(cluster_warning(LUZ, FINDING_EXIT_FAILS));
+	is_exit_down = false;
+	cluster_run(60);
+	is_exit_down = true;
+	cluster_run(60);
+	assert_non_null(cluster_warning(LUZ, FINDING_EXIT_FAILS));
+}
+
+UNIT_MAIN(STOPPED_CLUSTER_TEST(failing_relay_hides_its_exit_only_if_they_failed_together),
+        STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
         STOPPED_CLUSTER_TEST(term_that_is_older_than_the_exits_claim_stays),
         STOPPED_CLUSTER_TEST(unfinished_second_domain_needs_no_spf_yet))
