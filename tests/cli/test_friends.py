@@ -225,20 +225,15 @@ def test_warns_about_dependencies_on_friend(server, daemon, key_line_of, verb):
     """SPEC 7.6"""
     line = key_line_of("ana")
     server.ok("friend", "add", "--allow", line)
-    records = [{"host": "mx.luz.example", "address": each} for each in ("203.0.113.11", "2001:db8::11")]
     daemon.answer_to("reload", {})
     daemon.answer_to("routes", [])
-    daemon.answer_to("friend-removal", {"is_only_relay": True, "is_only_link": True, "records": records})
+    daemon.answer_to("friend-removal", {"is_only_relay": True, "is_only_link": True, "is_in_static_mx": True})
     daemon.answer_to("queue", [{"relay": {"key": line.split()[2]}, "count": 7}])
     daemon.answer_to("ask-queues", {"id": 1, "queues": []})
     output = " ".join(server.ok("friend", verb, "ana").split())
-    assert "mx.luz.example. A 203.0.113.11 mx.luz.example. AAAA 2001:db8::11" in output
+    assert "still points to ana" in output and "meshctl dns" in output
     assert "your only relay" in output and "your only link to the publishers" in output
     assert "ana has 7 messages queued for you" in output and "bounces" not in output
-
-    server.ok("friend", "add", "--allow", line)
-    daemon.answer_to("friend-removal", {"records": [{**records[0], "is_needed": True}]})
-    assert "first add another relay's address" in " ".join(server.ok("friend", verb, "ana").split())
 
 
 def test_former_friend_is_listed_until_it_is_blocked_or_added(server, key_line_of):
