@@ -203,7 +203,8 @@ offer_policy() {
 		print_txt_record
 		translate "To see the MX records that the policy needs, run:
 			  meshctl dns
-			Once they have been in DNS for one TTL, set the mode to \"enforce\" and change the id."
+			Once they have been in DNS for one TTL, set the mode to \"enforce\" and change \
+			the id."
 	)
 	report offer "$remedy"
 }
