@@ -13,7 +13,7 @@ from pathlib import Path
 from tests.bench import cgroups, core, gossip, growth, idle, mail, page, relay, report, view
 from tests.bench.usage import wait_until_idle
 from tests.support import sandbox
-from tests.support.build import Build
+from tests.support.build import SOURCE, Build
 
 SUITES = {
     "relay": relay,
@@ -91,11 +91,16 @@ def measure(name, options):
     return figures, failed if process.exitcode == 0 else [name]
 
 
+def describe_version():
+    latest, previous, *_ = re.findall(r"^## (\S+)", (SOURCE / "CHANGELOG.md").read_text("utf-8"), re.M)
+    return f"a development version after {previous}" if latest == "Unreleased" else f"version {latest}"
+
+
 def describe_machine():
     model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.M)
     postfix = sandbox.run("dpkg-query", "-W", "-f", "${source:Upstream-Version}", "postfix").stdout
     return (
-        f"Measured on {time.strftime('%Y-%m-%d')}: {os.cpu_count()} cores of "
+        f"Measured on {time.strftime('%Y-%m-%d')} with {describe_version()}: {os.cpu_count()} cores of "
         f"{model[1] if model else platform.machine()}; {platform.freedesktop_os_release()['PRETTY_NAME']}, "
         f"Linux {platform.release().split('-')[0]}, Postfix {postfix}."
     )

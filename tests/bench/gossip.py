@@ -2,7 +2,8 @@
 """Benchmarks gossip among COUNT real meshd processes, each with at least three friends.
 
 Measures how long a changed card takes to reach every member, and the idle cost. Timings come from a packet
-capture on loopback, so no daemon is queried. serf is measured the same way, with a user event.
+capture on loopback, so no daemon is queried. serf is measured the same way, with a user event. Neither
+timing includes starting a program.
 """
 
 import contextlib
@@ -20,6 +21,8 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+import msgpack
+
 from tests.bench import report
 from tests.bench.report import Figure
 from tests.bench.usage import cpu_seconds, own_cpu_seconds, private_mib
@@ -30,6 +33,7 @@ SETTLE_SECONDS = 5
 IDLE_SECONDS = 120  # meshd's beacon interval
 SERF_IDLE_SECONDS = 30  # serf probes every second and staggers its less frequent work
 QUICK_COUNT, QUICK_IDLE_SECONDS = 10, 5
+SERF_RPC_PORT = 20000  # of the first agent
 CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
@@ -219,10 +223,19 @@ def measure_meshd(build, count, capture, directory, idle_seconds):
 
 def serf_command(number):
     command = ["serf", "agent", f"-node=s{number}", f"-bind={address(number)}:7946"]
-    command += [f"-rpc-addr=127.0.0.1:{20000 + number}", "-profile=lan", "-log-level=err"]
+    command += [f"-rpc-addr=127.0.0.1:{SERF_RPC_PORT + number}", "-profile=lan", "-log-level=err"]
     if number > 0:
         command += [f"-retry-join={address(0)}:7946", "-retry-interval=1s"]
     return command
+
+
+def call_serf(connection, command, **arguments):
+    """Makes a call to serf's RPC port. The response must not have a body."""
+    connection.sendall(
+        msgpack.packb({"Command": command, "Seq": 1}) + msgpack.packb(arguments, use_bin_type=False)
+    )
+    response = msgpack.unpackb(connection.recv(4096))
+    assert not response["Error"], response
 
 
 def measure_serf(count, capture, idle_seconds):
@@ -230,16 +243,11 @@ def measure_serf(count, capture, idle_seconds):
 
     def change():
         """Sends 400 characters that serf cannot compress. It allows 512."""
-        command = [
-            "serf",
-            "event",
-            "-rpc-addr=127.0.0.1:20000",
-            f"e{next(serials)}",
-            secrets.token_urlsafe(300),
-        ]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        call_serf(rpc, "event", Name=f"e{next(serials)}", Payload=secrets.token_urlsafe(300))
 
-    with running(map(serf_command, range(count))) as pids:
+    with running(map(serf_command, range(count))) as pids, socket.socket() as rpc:
+        sandbox.wait_until("serf has started", lambda: rpc.connect_ex(("127.0.0.1", SERF_RPC_PORT)) == 0)
+        call_serf(rpc, "handshake", Version=1)
         return measure(capture, pids, range(400, 65535), change, idle_seconds)
 
 
@@ -259,7 +267,9 @@ def run(options):
     def against_serf(name, field, unit, **more):
         our, their = getattr(ours, field), getattr(serf, field)
         note = f"{report.number(our)} {unit} vs. {report.number(their)} {unit}"
-        return Figure(f"{name} vs. serf", our / their, report.RATIO, at_most=1, note=note, **more)
+        return Figure(
+            f"{name} vs. serf", report.ratio(our, their), report.RATIO, at_most=1, note=note, **more
+        )
 
     yield figure("Propagation time, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
     yield figure("Propagation time, slowest", "slowest_spread_ms", "ms", is_timed=True)

@@ -150,14 +150,13 @@ class Observer:
         return changes
 
 
-def figures(role, key, observer, limits):
+def figures(role, observer, limits):
     """`limits` maps a kind of figure to its target, if any."""
     per_day, per_hour = DAY / observer.seconds, HOUR / observer.seconds
 
     def figure(kind, name, value, unit, parts):
         limit = limits.get(kind)
-        comparison_key = f"{key}_{kind}" if limit else ""
-        return Figure(f"{role}: {name}", value, unit, at_most=limit, key=comparison_key, profile=parts)
+        return Figure(f"{role}: {name}", value, unit, at_most=limit, profile=parts)
 
     def sum_of(kind, name, counter, factor, unit):
         return figure(kind, name, counter.total() * factor, unit, profile(counter, factor))
@@ -199,9 +198,9 @@ def run(options):
     relay.stop()
 
     limits = {"writes": 60, "lines": 2500, "queries": 20_000, "cpu": 9}
-    yield from figures("Idle home with four relays", "home", home, limits)
+    yield from figures("Idle home with four relays", home, limits)
     limits = {"writes": 88, "queries": 29_333}
-    yield from figures("Idle relay for four homes", "relay", relay, limits)
+    yield from figures("Idle relay for four homes", relay, limits)
 
     # Make sure the community still works, since a broken one would also look cheap.
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)

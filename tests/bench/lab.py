@@ -21,7 +21,6 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import NamedTuple
 
 from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY_CONFIG, Community
@@ -30,16 +29,12 @@ from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
 
 MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
+ROUND_TRIP_MS = 50  # between a relay and a distant home
 MESSAGES_PER_COMMAND = 1000  # keeps each command within its timeout
 HOMES = {"luz": 21, "ivo": 22, "paz": 23, "eva": 24}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
 LATE_RELAYS = {f"r{number}": 30 + number for number in range(1, 17)}
 RELAYS_PER_HOME_MAX = 8  # CARD_SELECTED_MAX
-
-
-class Wait(NamedTuple):
-    accepted: float  # seconds
-    delivered: float
 
 
 def in_parallel(function, arguments):
@@ -63,9 +58,17 @@ def text_of(size_bytes):
     return "Subject: x\r\n\r\n" + f"{'x' * 98}\r\n" * (size_bytes // 100)
 
 
+def create_certificate(machine):
+    """Creates Debian's default certificate, but with the same kind of key as our relay's: P-256."""
+    machine.sh(
+        f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN={machine.host} "
+        "-keyout /etc/ssl/private/ssl-cert-snakeoil.key -out /etc/ssl/certs/ssl-cert-snakeoil.pem"
+    )
+
+
 def enable_tls(machine):
-    """Gives Postfix a certificate and TLS settings, as its package does."""
-    machine.sh("make-ssl-cert generate-default-snakeoil")
+    """Gives Postfix a certificate and the TLS settings of its package."""
+    create_certificate(machine)
     machine.sh("cd /etc/postfix; cat /usr/share/postfix/main.cf.tls >>main.cf; touch -d -9sec main.cf")
 
 
@@ -157,11 +160,11 @@ class Lab(Community):
         return seconds_until(is_accepted_by_all, 60, interval=0.2)
 
     def send_one(self, server, home):
-        """Returns the seconds from connecting until a message is accepted, and until it arrives."""
+        """Returns the seconds from connecting until a message is in the mailbox."""
         body, began = "\r\n".join(["x" * 98] * (MESSAGE_BYTES // 100)), time.time()
         recipient = f"marta@{home}.example"
         smtp.send(recipient, body, EXTERNAL_SENDER, to=self[server].public, machine=self.external)
-        return Wait(time.time() - began, self.take_mail(home, 1) - began)
+        return self.take_mail(home, 1) - began
 
     def inject(self, server, home, count, sender=EXTERNAL_SENDER):
         """Sends messages for a home to a member's MTA, one per session.

@@ -16,7 +16,7 @@ import dns.message
 import dns.query
 
 from tests.bench import core
-from tests.bench.lab import MESHD, Lab, in_parallel, seconds_until
+from tests.bench.lab import MESHD, ROUND_TRIP_MS, Lab, in_parallel, seconds_until
 from tests.bench.report import Figure, isolated, number
 from tests.bench.usage import private_mib, wait_until_idle
 from tests.support import jobs, sandbox, smtp
@@ -28,7 +28,6 @@ SAMPLES = 7  # messages per latency measurement
 SLOW_CLIENTS, DEFERRED, QUEUED = 40, 5000, 3000
 STALLED, OUTAGE_SECONDS, RETURNING = 200, 120, 10
 IDLE_CONNECTIONS_MAX = 8  # from the ingress to the mail server
-ROUND_TRIP_MS = 50
 CHANGES = 5
 INGRESS_PORT = 2525
 
@@ -39,22 +38,13 @@ def sized(lab, count):
     return count // 10 if lab.is_quick else count
 
 
-def median_latency(lab, server, field):
-    return statistics.median(getattr(lab.send_one(server, "luz"), field) for _ in range(SAMPLES))
+def median_latency(lab):
+    return statistics.median(lab.send_one("ana", "luz") for _ in range(SAMPLES))
 
 
 def extra_latency(name, seconds, usual_seconds, limit):
     note = f"{number(seconds)} s vs. {number(usual_seconds)} s"
     return Figure(name, max(seconds - usual_seconds, 0), "s", at_most=limit, note=note, is_timed=True)
-
-
-def distance(lab):
-    """Only the link between relay and home has added latency."""
-    with lab.added_latency("luz", ROUND_TRIP_MS):
-        relayed, direct = (median_latency(lab, server, "accepted") for server in ("ana", "luz"))
-    yield extra_latency(
-        f"Added latency with a {ROUND_TRIP_MS} ms round trip to the home", relayed, direct, 0.5
-    )
 
 
 def slow_clients(lab):
@@ -66,7 +56,7 @@ def slow_clients(lab):
 
     lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in addresses))
     lab.set_sender_rule("luz", tarpitted, "sleep 30")
-    usual = median_latency(lab, "ana", "delivered")
+    usual = median_latency(lab)
     with ThreadPoolExecutor(half) as threads, contextlib.ExitStack() as stack:
         for address in addresses[:half]:
             session = stack.enter_context(smtp.Session(source=address, **at_relay))
@@ -81,7 +71,7 @@ def slow_clients(lab):
         ]
         at_server = half + IDLE_CONNECTIONS_MAX
         sandbox.wait_until("the clients reach luz's server", lambda: lab.count_sessions("luz") >= at_server)
-        slowest = max(lab.send_one("ana", "luz").delivered for _ in range(SAMPLES))
+        slowest = max(lab.send_one("ana", "luz") for _ in range(SAMPLES))
         assert not any(client.done() for client in waiting), "the tarpit released a client too early"
     yield extra_latency(f"Added latency with {SLOW_CLIENTS} slow clients", slowest, usual, 1)
 
@@ -91,14 +81,14 @@ def deferred_junk(lab):
     sender, waits = "junk@outside.example", []
     count = sized(lab, DEFERRED)
     lab.set_sender_rule("luz", sender, "450 4.1.8 Domain not found")
-    usual = median_latency(lab, "ana", "delivered")
+    usual = median_latency(lab)
     with ThreadPoolExecutor(1) as thread:
         flood = thread.submit(lab.inject, "ana", "luz", count, sender)
         while not flood.done():
             time.sleep(1)
-            waits.append(lab.send_one("ana", "luz").delivered)
+            waits.append(lab.send_one("ana", "luz"))
         flood.result()
-    waits.append(lab.send_one("ana", "luz").delivered)
+    waits.append(lab.send_one("ana", "luz"))
     name = f"Added latency during {count:,} deferred junk messages"
     yield extra_latency(name, max(waits), usual, 1)
     yield Figure("Junk queued on the relay", lab.count_queued("ana", "luz"), "messages", at_most=0)
@@ -249,7 +239,6 @@ def drain(lab):
         at_least=30,
         profile=f"{number(first_seconds)} s until the first arrives; "
         f"then {number(count / (seconds - first_seconds))} per second",
-        key="drain",
         is_timed=True,
     )
 
@@ -334,7 +323,6 @@ class Row(NamedTuple):
 
 
 ROWS = {
-    "distance": Row(distance, "luz"),
     "slow": Row(slow_clients, "luz"),
     "deferred": Row(deferred_junk, "luz"),
     "tables": Row(table_change, ""),

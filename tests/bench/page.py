@@ -16,26 +16,18 @@ from tests.support.build import SOURCE
 RECORD = SOURCE / "tests/bench/figures.json"
 SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "doc/dev/benchmarks.md"
 
-# Keys of the figures shown in doc/reference/performance.md.
-COMPARISON = """
-    cpu_plain_postfix cpu_starttls_postfix cpu_plain_reuse cpu_starttls_reuse
-    cpu_plain_exim cpu_starttls_exim wait drain memory
-    flood after_flood home_writes home_lines home_queries home_cpu relay_writes relay_queries
-""".split()
-
 # For each README: the summary line, and the thousands and decimal separators.
 _SUMMARIES = {
     "README.md": (
-        "A STARTTLS message takes {cpu_starttls_postfix}× the CPU time of a stock Postfix relay "
-        "({cpu_starttls_reuse}× if Postfix reuses TLS connections), and a relay with 96 open sessions uses "
-        "{memory} MiB. See [Performance](doc/reference/performance.md).",
+        "A STARTTLS message takes {ours} ms of CPU time on the relay and your mail server combined, compared "
+        "with {postfix} ms through a stock Postfix relay ({reusing} ms if it reuses TLS connections). "
+        "See [Performance](doc/reference/performance.md) for latency and memory.",
         ",.",
     ),
     "README.es.md": (
-        "Un mensaje con STARTTLS consume {cpu_starttls_postfix}× el tiempo de CPU de un relay Postfix "
-        "estándar ({cpu_starttls_reuse}× si Postfix reutiliza las conexiones TLS), y un relay con 96 "
-        "sesiones abiertas usa {memory} MiB. Más datos en [Rendimiento](doc/reference/performance.md) "
-        "(en inglés).",
+        "Un mensaje con STARTTLS consume {ours} ms de CPU entre el relay y tu servidor de correo, frente a "
+        "{postfix} ms con un relay Postfix estándar ({reusing} ms si reutiliza las conexiones TLS). La "
+        "latencia y la memoria están en [Rendimiento](doc/reference/performance.md) (en inglés).",
         ".,",
     ),
 }
@@ -46,7 +38,7 @@ class Result(NamedTuple):
 
     figures: list
     failed: list  # names of the rows that did not finish
-    machine: str  # a sentence giving the date and hardware
+    machine: str  # a sentence giving the date, version and hardware
 
 
 def save(results, path=RECORD):
@@ -68,10 +60,18 @@ def load():
     }
 
 
-def _suite(result):
-    """Omits figures with a key, which appear in the comparison instead."""
-    others = [figure for figure in result.figures if not figure.key]
-    return f"{report.table(others)}\n\n{result.machine}" if others else result.machine
+def _table(head, rows):
+    lines = [f"| {' | '.join(cells)} |" for cells in (head, *rows)]
+    return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]])
+
+
+def _comparison(by_key):
+    servers = plot.OURS, plot.POSTFIX, plot.REUSING, plot.EXIM
+    rows = [
+        [title, *(number(sides[server]) for server in servers)]
+        for title, sides in plot.groups(by_key).items()
+    ]
+    return _table(["Lower is better", *servers], rows)
 
 
 def _misses(results, figures):
@@ -89,8 +89,8 @@ def _profiles(figures):
     unique = {}  # the CPU ratios share their profiles
     for each in figures:
         unique.setdefault(each.profile, each)
-    rows = [f"| {each.name} | {each.measured} | {each.profile} |" for each in unique.values() if each.profile]
-    return "\n".join(["| Measurement | Result | Breakdown |", "|---|---|---|", *rows])
+    rows = [[each.name, each.measured, each.profile] for each in unique.values() if each.profile]
+    return _table(["Measurement", "Result", "Breakdown"], rows)
 
 
 def _fill(path, blocks):
@@ -107,22 +107,23 @@ def documents(results):
     """Maps each document's path to its expected text."""
     figures = [figure for result in results.values() for figure in result.figures]
     by_key = {figure.key: figure for figure in figures if figure.key}
-    blocks = {name: _suite(result) for name, result in results.items()}
-    if by_key:
-        blocks["comparison"] = report.table(by_key[key] for key in COMPARISON if key in by_key)
-        blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
-    if "relay" in results:
-        blocks["machine"] = results["relay"].machine
+    blocks = {name: f"{report.table(each.figures)}\n\n{each.machine}" for name, each in results.items()}
+    blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
+    if relay := results.get("relay"):
+        blocks["comparison"] = f"{_comparison(by_key)}\n\n{relay.machine}"
+    if idle := results.get("idle"):
+        # The figures without a profile only check the measurement itself.
+        rows = [[each.name, each.measured] for each in idle.figures if each.profile]
+        blocks["idle_cost"] = f"{_table(['Measurement', 'Result'], rows)}\n\n{idle.machine}"
     texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
     texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 
-    for name, (summary, separators) in _SUMMARIES.items():
-        local = str.maketrans(",.", separators)
-        values = {key: number(figure.value).translate(local) for key, figure in by_key.items()}
-        is_complete = set(re.findall(r"{(\w+)}", summary)) <= set(values)
-        texts[SOURCE / name] = _fill(
-            SOURCE / name, {"figures": summary.format(**values)} if is_complete else {}
-        )
+    if cpu := by_key.get("cpu_starttls_postfix"):
+        servers = {"ours": plot.OURS, "postfix": plot.POSTFIX, "reusing": plot.REUSING}
+        for name, (summary, separators) in _SUMMARIES.items():
+            local = str.maketrans(",.", separators)
+            values = {key: number(cpu.sides[server]).translate(local) for key, server in servers.items()}
+            texts[SOURCE / name] = _fill(SOURCE / name, {"figures": summary.format(**values)})
     return texts
 
 

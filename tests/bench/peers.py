@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relays we compare against. Each forwards one domain to the home's mail server over TLS."""
 
-from tests.bench.lab import enable_tls
+from tests.bench.lab import create_certificate, enable_tls
 
 # Exim passes each recipient and the message on while the sender waits, and returns the server's verdict.
+# It does not load the system's CA bundle, since none of the relays depends on a CA.
 _EXIM_CONF = """primary_hostname = {host}
 daemon_smtp_ports = 25
 smtp_accept_max = 200
@@ -11,6 +12,7 @@ smtp_connect_backlog = 100
 tls_advertise_hosts = *
 tls_certificate = /etc/ssl/certs/ssl-cert-snakeoil.pem
 tls_privatekey = /etc/exim4/key.pem
+tls_verify_certificates =
 keep_environment =
 acl_smtp_rcpt = rcpt
 
@@ -30,18 +32,28 @@ begin transports
 home:
   driver = smtp
   hosts_require_tls = *
+  tls_resumption_hosts = *
+  tls_try_verify_hosts =
+  tls_verify_certificates =
 """
+
+
+def disable_delayed_acks(machine):
+    """Otherwise a connection can stall for 40 ms after its TLS handshake. Our ingress uses TCP_QUICKACK."""
+    for route in machine.sh("ip -4 route show proto kernel").splitlines():
+        machine.sh(f"ip route change {route.replace('linkdown', '')} quickack 1")
 
 
 def start_postfix(machine, domain, server):
     """Starts a typical store-and-forward backup MX with Debian's defaults.
 
-    in_flow_delay is disabled, as it is on our relay.
+    in_flow_delay and client name lookups are disabled, as they are on our relay.
     """
     enable_tls(machine)
     machine.sh(
         f"postconf -e relay_domains={domain} 'transport_maps = inline:{{{domain}=relay:[{server}]}}' "
-        "smtp_tls_security_level=encrypt in_flow_delay=0 && systemctl start postfix"
+        "smtp_tls_security_level=encrypt in_flow_delay=0 smtpd_peername_lookup=no && "
+        "systemctl start postfix"
     )
 
 
@@ -62,8 +74,8 @@ def reused_share(machine):
 
 def start_exim(machine, domain, server):
     """Needs install_exim() first."""
+    create_certificate(machine)
     machine.sh(
-        "make-ssl-cert generate-default-snakeoil && "
         "install -o Debian-exim -m 400 /etc/ssl/private/ssl-cert-snakeoil.key /etc/exim4/key.pem && "
         "install -d -o Debian-exim -g Debian-exim /var/log/exim4"
     )

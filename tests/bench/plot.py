@@ -3,13 +3,16 @@
 
 from tests.bench.report import number
 
-OURS = "correomesh"
+OURS, POSTFIX, REUSING = "correomesh", "stock Postfix", "Postfix with TLS reuse"
+EXIM, DIRECT = "Exim cutthrough", "no relay"
 
-# Maps a figure's key to the title of its group.
+# Maps a figure's key to the title of its group, and of its row in the comparison table.
 _TITLES = {
     "cpu_plain_postfix": "CPU time per message without STARTTLS, relay plus home (ms)",
     "cpu_starttls_postfix": "CPU time per message with STARTTLS, relay plus home (ms)",
-    "wait": "Median latency with STARTTLS (ms)",
+    "accepted": "Time until accepted, 50 ms round trip to the home (ms)",
+    "delivered": "Time until in the mailbox, 50 ms round trip to the home (ms)",
+    "wait": "Time until accepted, no network delay (ms)",
     "memory": "Relay memory with 96 sessions (MiB)",
 }
 _WIDTH, _LABEL_WIDTH, _BAR_WIDTH, _LINE_HEIGHT = 680, 170, 440, 20  # pixels
@@ -24,13 +27,19 @@ def _bar(name, value, longest, y):
     )
 
 
+def groups(figures):
+    """Maps each title to its sides. `figures` maps keys to figures; missing and void ones are skipped."""
+    return {
+        title: figures[key].sides
+        for key, title in _TITLES.items()
+        if key in figures and not figures[key].is_void
+    }
+
+
 def draw(figures):
-    """`figures` maps keys to figures. Missing and discarded figures are skipped."""
+    """`figures` is as for groups()."""
     elements, y = [], _LINE_HEIGHT
-    for key, title in _TITLES.items():
-        if key not in figures or figures[key].is_void:
-            continue
-        sides = figures[key].sides
+    for title, sides in groups(figures).items():
         elements.append(f'<text x="10" y="{y}" font-weight="bold">{title}</text>')
         for name, value in sides.items():
             y += _LINE_HEIGHT

@@ -14,23 +14,21 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.bench import peers
 from tests.bench.cgroups import CpuMeter, MemoryLimit
 from tests.bench.disk import Disk
-from tests.bench.lab import MESHD, MESSAGE_BYTES, SESSIONS, Lab, in_parallel, text_of
-from tests.bench.plot import OURS
-from tests.bench.report import RATIO, Figure, isolated, number, profile
+from tests.bench.lab import MESHD, MESSAGE_BYTES, ROUND_TRIP_MS, SESSIONS, Lab, in_parallel, text_of
+from tests.bench.plot import DIRECT, EXIM, OURS, POSTFIX, REUSING
+from tests.bench.report import RATIO, Figure, isolated, number, profile, ratio
 from tests.bench.usage import private_mib_by_program
 from tests.support import smtp
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, RELAY_LOG
 from tests.support.world import EXTERNAL_SENDER
 
-POSTFIX, REUSING = "stock Postfix", "Postfix with TLS reuse"
-EXIM, DIRECT = "Exim cutthrough", "no relay"
 SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", DIRECT: "luz"}
 RECIPIENT = "marta@luz.example"
 MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
 RCPT_TO_UNKNOWN = "RCPT TO:<marta@unknown.example>"
 
 BATCH, ROUNDS = 200, 5  # each round has a batch for each server and each kind of sender
-WAITS = 51
+WAITS, DISTANT_WAITS = 51, 9
 OPEN_SESSIONS, LARGE_BYTES = 96, 1_000_000
 FLOOD_CLIENTS, FLOOD_SECONDS, FLOOD_LIMIT_BYTES = 200, 15, 400_000_000
 CLIENT_ADDRESSES = [f"203.0.113.{number}" for number in range(200, 240)]
@@ -46,9 +44,11 @@ def build_lab(options):
             machine.sh(f"ln -s /run/relay.log {RELAY_LOG}")  # its journal is in memory
 
     lab = Lab(options.build, {"luz": ["rosa"]}, prepare, options.quick)
-    peers.start_postfix(lab.add_machine("plain", 61, "none"), "luz.example", lab["luz"].public)
-    peers.start_reusing_postfix(lab.add_machine("reuse", 63, "none"), "luz.example", lab["luz"].public)
-    peers.start_exim(lab.add_machine("exim", 62, "none"), "luz.example", lab["luz"].public)
+    starters = {POSTFIX: peers.start_postfix, REUSING: peers.start_reusing_postfix, EXIM: peers.start_exim}
+    for address_number, (server, start) in enumerate(starters.items(), 61):
+        machine = lab.add_machine(SERVERS[server], address_number, "bridge")
+        peers.disable_delayed_acks(machine)
+        start(machine, "luz.example", lab["luz"].vpn)
     # Exim opens one connection to the home per inbound session.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
     lab["luz"].sh("postconf -e in_flow_delay=0; systemctl reload postfix")
@@ -89,12 +89,14 @@ def send_message(lab, server, uses_tls):
     return steps
 
 
-def list_sides(sides, unit):
-    return "; ".join(f"{server} {number(value)} {unit}" for server, value in sides.items())
+def compared(name, sides, unit, **more):
+    """Returns our relay's figure, with the other `sides` in its note."""
+    others = [f"{server} {number(value)} {unit}" for server, value in sides.items() if server != OURS]
+    return Figure(name, sides[OURS], unit, note="; ".join(others), sides=sides, **more)
 
 
 def cpu_time(lab):
-    """Reports the median of the per-round ratios."""
+    """Reports the mean over all rounds, in which the relays take turns."""
     batch, rounds = (20, 2) if lab.is_quick else (BATCH, ROUNDS)
     meters = {name: CpuMeter(lab[name]) for name in SERVERS.values()}
 
@@ -124,18 +126,18 @@ def cpu_time(lab):
 
     for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.35)):
         totals = {server: [each.total() for each in batches[server, uses_tls]] for server in SERVERS}
-        sides = {server: statistics.median(values) for server, values in totals.items()}
+        sides = {server: statistics.mean(values) for server, values in totals.items()}
         parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
         for peer, key, at_most in ((POSTFIX, "postfix", limit), (REUSING, "reuse", None), (EXIM, "exim", 1)):
             ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
             yield Figure(
                 f"CPU per message {'with' if uses_tls else 'without'} STARTTLS vs. {peer}",
-                statistics.median(ratios),
+                ratio(sides[OURS], sides[peer]),
                 RATIO,
                 at_most=at_most,
                 note=f"{number(sides[OURS])} ms vs. {number(sides[peer])} ms; "
                 f"rounds: {number(min(ratios))} to {number(max(ratios))}",
-                profile=f"mean ms: {parts}",
+                profile=f"ms: {parts}",
                 key=f"cpu_{sender}_{key}",
                 sides=sides,
             )
@@ -149,17 +151,28 @@ def wait(lab):
         lab.expect_mail("luz", count)
     sides = {server: statistics.median(steps.total() for steps in waits[server]) for server in SERVERS}
     medians = {name: statistics.median(steps[name] for steps in waits[OURS]) for name in waits[OURS][0]}
-    yield Figure(
-        "Median latency for a STARTTLS sender",
-        sides[OURS],
-        "ms",
-        at_most=40,
-        note=list_sides({server: ms for server, ms in sides.items() if server != OURS}, "ms"),
-        profile=profile(collections.Counter(medians)),
-        key="wait",
-        sides=sides,
-        is_timed=True,
-    )
+    parts = profile(collections.Counter(medians))
+    name = "Time until accepted, no network delay"
+    yield compared(name, sides, "ms", at_most=40, profile=parts, key="wait", is_timed=True)
+
+
+def distance(lab):
+    """Only the link between the relays and the home has added latency."""
+    count, accepted, delivered = 3 if lab.is_quick else DISTANT_WAITS, {}, {}
+
+    def time_message(server):
+        began = time.time()
+        accepted_ms = send_message(lab, server, True).total()
+        return accepted_ms, 1000 * (lab.take_mail("luz", 1) - began)
+
+    with lab.added_latency("luz", ROUND_TRIP_MS):
+        for server in (OURS, POSTFIX, REUSING, EXIM):
+            samples = [time_message(server) for _ in range(count)]
+            accepted[server], delivered[server] = map(statistics.median, zip(*samples))
+    assert peers.has_only_cut_through(lab["exim"])
+    link = f"{ROUND_TRIP_MS} ms round trip"
+    yield compared(f"Time until accepted, {link}", accepted, "ms", at_most=500, key="accepted", is_timed=True)
+    yield compared(f"Time until in the mailbox, {link}", delivered, "ms", key="delivered", is_timed=True)
 
 
 def peak_memory(lab, server):
@@ -187,16 +200,8 @@ def peak_memory(lab, server):
 def memory(lab):
     ours = peak_memory(lab, OURS)
     others = {server: peak_memory(lab, server).total() for server in (POSTFIX, REUSING, EXIM)}
-    yield Figure(
-        f"Relay memory with {OPEN_SESSIONS} sessions",
-        ours.total(),
-        "MiB",
-        at_most=350,
-        note=list_sides(others, "MiB"),
-        profile=profile(ours),
-        key="memory",
-        sides={OURS: ours.total(), **others},
-    )
+    name, sides = f"Relay memory with {OPEN_SESSIONS} sessions", {OURS: ours.total(), **others}
+    yield compared(name, sides, "MiB", at_most=350, profile=profile(ours), key="memory")
 
 
 def flood(lab):
@@ -235,14 +240,13 @@ def flood(lab):
         note=f"{sessions} concurrent sessions; {number(most.total())} MiB private; "
         f"{accepted} messages accepted",
         profile=f"MiB: {profile(most)}",
-        key="flood",
     )
     lab.expect_mail("luz", accepted)
-    seconds = lab.send_one("rosa", "luz").delivered
-    yield Figure("Delivery time after that flood", seconds, "s", key="after_flood", is_timed=True)
+    seconds = lab.send_one("rosa", "luz")
+    yield Figure("Delivery time after that flood", seconds, "s", is_timed=True)
 
 
-ROWS = {"cpu": cpu_time, "wait": wait, "memory": memory, "flood": flood}
+ROWS = {"cpu": cpu_time, "wait": wait, "distance": distance, "memory": memory, "flood": flood}
 
 
 def run(options):

@@ -18,8 +18,8 @@ class Figure(NamedTuple):
     at_least: float = None
     note: str = ""  # for example, both sides of a ratio
     profile: str = ""  # breakdown by process, job or file
-    key: str = ""  # set only for figures in page.COMPARISON
-    sides: dict = None  # for the plot: each compared program's value
+    key: str = ""  # how page.py and plot.py refer to the figure
+    sides: dict = None  # each compared program's value
     is_timed: bool = False  # wall-clock time, meaningless on a busy machine
     varies_by_machine: bool = False  # a ratio whose two sides scale differently with the hardware
     is_void: bool = False  # discarded because the machine was busy
@@ -78,6 +78,11 @@ def problems(figures, recorded):
 def number(value):
     """Formats with three significant digits, and without an exponent."""
     return f"{value:,.0f}" if abs(value) >= 100 else f"{round(value, 4):.3g}"
+
+
+def ratio(ours, theirs):
+    """Divides two values as number() prints them, so that a reader gets the same result."""
+    return float(number(ours).replace(",", "")) / float(number(theirs).replace(",", ""))
 
 
 def profile(counter, factor=1):

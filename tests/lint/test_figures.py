@@ -3,7 +3,7 @@
 
 import math
 
-from tests.bench import page, report
+from tests.bench import page, plot, report
 from tests.bench.report import RATIO, Figure
 from tests.support.build import SOURCE
 
@@ -13,22 +13,25 @@ def test_no_figure_was_edited_by_hand():
     assert not stale, "run: python3 -m tests.bench.page"
 
 
-def test_each_readme_gets_three_figures():
-    sides = {"correomesh": 1}
-    figures = [
-        Figure("CPU", 1.25, RATIO, key="cpu_starttls_postfix", sides=sides),
-        Figure("memory", 1234, "MiB", key="memory", sides=sides),
-        Figure("CPU", 1.75, RATIO, key="cpu_starttls_reuse"),
-    ]
-    texts = page.documents({"relay": page.Result(figures, [], "")})
-    assert all(text in texts[SOURCE / "README.md"] for text in ("1.25×", "1,234 MiB", "1.75×"))
-    assert all(text in texts[SOURCE / "README.es.md"] for text in ("1,25×", "1.234 MiB", "1,75×"))
+def test_users_see_each_relays_figure_and_only_developers_see_the_target():
+    sides = {plot.OURS: 12.5, plot.POSTFIX: 10.1, plot.REUSING: 7.25, plot.EXIM: 15}
+    figure = Figure("CPU", 1.24, RATIO, at_most=1.1, key="cpu_starttls_postfix", sides=sides)
+    texts = page.documents({"relay": page.Result([figure], [], "Measured today.")})
+    assert all(text in texts[SOURCE / "README.md"] for text in ("12.5 ms", "10.1 ms", "7.25 ms"))
+    assert all(text in texts[SOURCE / "README.es.md"] for text in ("12,5 ms", "10,1 ms", "7,25 ms"))
+    assert "| 12.5 | 10.1 | 7.25 | 15 |\n\nMeasured today." in texts[page.SUMMARY_PAGE]
+    assert "at most" not in texts[page.SUMMARY_PAGE]
+    assert "| **1.24×: missed** | at most 1.1 |" in texts[page.DETAILS_PAGE]
+
+
+def test_a_ratio_agrees_with_the_printed_figures():
+    assert report.ratio(10.149, 10.051) == 1
 
 
 def test_the_page_lists_each_miss_with_its_profile():
     figures = [
-        Figure("writes", 70, "MB", at_most=60, profile="state.db 9", key="home_writes"),
-        Figure("lines", 60, "a day", at_most=60, key="home_lines"),
+        Figure("writes", 70, "MB", at_most=60, profile="state.db 9"),
+        Figure("lines", 60, "a day", at_most=60),
         Figure("failover", math.inf, "s"),
     ]
     text = page.documents({"idle": page.Result(figures, ["flood"], "")})[page.DETAILS_PAGE]
