@@ -301,9 +301,8 @@ def test_introduced_members_cannot_inflate_the_member_list(ana):
 
     luz, domains = ana.open(LUZ), {f"d{number}.test" for number in range(5000)}
     luz.send_card(LUZ.card(ANA, EVA, TEO, domains=domains))
-    wait_until("luz's card is in use", lambda: ana.query("find", "luz")[0].get("domains"))
-    luz.send_card(EVA.card(LUZ, domains=domains))
-    luz.send_card(TEO.card(LUZ, domains=set(sorted(domains)[:100])))
+    luz.supply(EVA.card(LUZ, domains=domains))
+    luz.supply(TEO.card(LUZ, domains=set(sorted(domains)[:100])))
     members = wait_until("all are admitted", listed)
     assert [len(members[name]["domains"]) for name in ("luz", "teo")] == [5000, 100]
     assert len(members["eva"]["domains"]) < 1000
