@@ -8,7 +8,9 @@ server that requires an SPF pass. tests/simulation/fault_pairs.c tries many more
 import contextlib
 import email
 import email.policy
+import json
 import threading
+import time
 
 import pytest
 
@@ -19,7 +21,7 @@ from tests.e2e.test_outbound import add_vps, join
 from tests.support import smtp
 from tests.support.community import AS_MONITORING_USER, RELAY, SECONDS, UNITS, Community, finding_names
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, mailbox_messages
+from tests.support.world import EXTERNAL_SENDER, NET, mailbox_messages
 
 pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
@@ -86,12 +88,35 @@ def wait_for_problems(community, *names):
     wait_until(f"luz's problems are {names}", are_shown, SECONDS, interval=2)
 
 
+def skip_ahead(community, minutes):
+    """Sets luz's clock forward. meshd is paused until the ingress has written a status with the new time,
+    because it would take the previous one as a sign that the ingress had hung."""
+    luz, meshd = community["luz"], f"$(cat /run/meshd@{NET}.pid)"
+
+    def pause_between_reads():
+        workers = luz.sh(f"kill -STOP {meshd}; ps -o args= --ppid {meshd}", check=False)
+        if "ingress-status" not in workers and "defunct" not in workers:
+            return True
+        luz.sh(f"kill -CONT {meshd}")
+        return False
+
+    def status_time():
+        return json.loads(luz.read(f"/run/meshd-ingress/{NET}/status.json"))["time_s"]
+
+    wait_until("meshd is paused", pause_between_reads)
+    before = status_time()
+    community.clock.skip(minutes)
+    time.sleep(2)  # libfaketime caches the old offset in meshd
+    wait_until("the ingress has seen the new time", lambda: status_time() >= before + 60 * minutes)
+    luz.sh(f"kill -CONT {meshd}")
+
+
 def receive_alert(community, mailbox, words, minutes=11):
     def arrivals():
         community.status("luz")  # makes meshd look at the clock
         return alerts_in(mailbox(community), words)
 
-    community.clock.skip(minutes)
+    skip_ahead(community, minutes)
     (alert,) = wait_until(f"an alert says {words!r}", arrivals, SECONDS, interval=1)
     return alert
 
