@@ -42,6 +42,12 @@ def audit(job):
     return lambda domain=DOMAIN: job("domain-audit", zone=domain)
 
 
+def test_audit_finds_the_zone_of_a_subdomain(net, audit):
+    configure()
+    host(net, {ONE: f"home MX 10 {MEMBER_NAME}."})
+    assert audit(f"home.{DOMAIN}")["zone"] == DOMAIN
+
+
 def test_audit_queries_all_parent_and_zone_name_servers(net, audit):
     configure(f"public_address {PUBLIC}")
     records = f"@ MX 10 {MEMBER_NAME}.\n@ NS extra.example."

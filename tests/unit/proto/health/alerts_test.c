@@ -413,6 +413,16 @@ static void upgrade_does_not_hide_an_outage_behind_a_silent_relay(void **state)
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 }
 
+static void removing_a_broken_domain_ends_its_alert(void **state)
+{
+	(void)state;
+	break_domain(1);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	checks.count = 1;
+	run_after(DELAY_MS, JOB_OK);
+	assert_int_equal(alerts.count, 0);
+}
+
 static void expect_one_more_alert(void)
 {
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
@@ -622,7 +632,8 @@ static void a_problem_is_new_only_if_it_was_hidden_for_a_whole_day(void **state)
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(upgrade_does_not_hide_an_outage_behind_a_silent_relay),
-        TEST(losing_yet_another_relay_alerts_again), TEST(a_failing_relay_that_starts_to_bounce_alerts_again),
+        TEST(removing_a_broken_domain_ends_its_alert), TEST(losing_yet_another_relay_alerts_again),
+        TEST(a_failing_relay_that_starts_to_bounce_alerts_again),
         TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
         TEST(upgrade_does_not_repeat_an_outage_that_is_now_a_warning),
         TEST(alternating_causes_alert_once_each_and_resolve_together),

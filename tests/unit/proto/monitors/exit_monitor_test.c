@@ -63,6 +63,11 @@ static void term_that_was_added_for_an_exit_goes_with_it(void **state)
 	use_exit(false);
 	drop_exit();
 	assert_true(former.is_removable);
+	lists_exit = false;
+	cluster_run(60);
+	lists_exit = true; /* for another sender that now has the address */
+	cluster_run(60);
+	assert_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
 }
 
 static void term_that_is_older_than_the_exits_claim_stays(void **state)
