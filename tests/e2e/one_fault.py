@@ -23,6 +23,7 @@ SAME_CAUSE = (
     {"own_ns_faulty", "ns_faulty", "ns_misleads", "pool_relays_missing"},
     {"own_ns_frozen", "ns_faulty"},
     {"vpn_down", "meshd_down", "friend_address_changed", *_NOT_CONNECTED},
+    {"friend_address_changed", "home_unreachable"},
     {"relay_mta_down", "setup_missing", "state_not_writable", *_RELAY_FAILS},
     {"port25_unreachable", "relay_unreachable", "relay_wrong_host", "public_address_changed"},
     {"publisher_reaches_nobody", "relay_unreached"},
