@@ -15,8 +15,7 @@ static const char dane_caveat[] =
 static const char unused_relays_impact[] =
         N_("{if established}If {domain} used to work, first check that it has not expired or been parked.\n"
            "{if undecided}Its mail might currently go to a provider or a spam filter. Your relays would "
-           "bypass that "
-           "server, so they stay out of DNS until you confirm that all the mailboxes are here.");
+           "bypass that server, so they stay out of DNS until you confirm that all the mailboxes are here.");
 
 const char dns_remedy[] = N_("To see what to change in DNS, run:\n"
                              "  meshctl dns");
@@ -1021,9 +1020,10 @@ const struct message_template diagnosis_templates[] = {
         {
                 .code = "home_unreachable",
                 .headline = N_("{member} cannot deliver to your server"),
-                .text = N_("{member} reports that it cannot deliver to your ingress on port {port} over the "
-                           "VPN. If you just changed the port, {member} will switch as soon as the new one "
-                           "responds."),
+                .text = N_(
+                        "{member} reports that it cannot deliver to your ingress on port {port} over the "
+                        "VPN. If you just changed the port, {member} will switch as soon as the new one "
+                        "responds. If you changed your VPN address, {member}'s operator has to confirm it."),
                 .quote = N_("The error, according to {member}:"),
                 .impact = N_("The mail stays queued at {member}, which will retry."),
                 .remedy =

@@ -7,10 +7,15 @@ import pytest
 
 from tests.e2e.scenario import LUZ
 from tests.support import dns_table
+from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=130), pytest.mark.ordered]
+
+
+def codes_at(community, name):
+    return [each["code"] for each in community.findings(name)]
 
 
 def test_one_sided_key_exchange_is_logged(community):
@@ -61,7 +66,7 @@ def test_the_publisher_removes_a_members_only_link(community):
     assert community.status("teo")["state"] == "failing"
     community.befriend("teo", "rosa")
     community.wait_for_finding("teo", "single_path_to_publishers")
-    assert "no_path_to_publishers" not in [each["code"] for each in community.findings("teo")]
+    assert "no_path_to_publishers" not in codes_at(community, "teo")
     community.run("lia", "meshctl friend remove ana; meshctl friend remove teo")
     community.run("teo", "meshctl friend remove lia")
 
@@ -83,7 +88,9 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
     teo.sh(f"cd /etc/tinc/{NET}; sed -i 's/{teo.vpn}/{address}/' tinc-up hosts/teo")
     community.configure("teo", "vpn_address", address)
     teo.sh(f"systemctl restart tinc@{NET} meshd@{NET}")
+    assert "your VPN address" in community.wait_for_finding("teo", "home_unreachable")["text"]
     operator.repair("rosa")
+    wait_until("rosa delivers to teo", lambda: "home_unreachable" not in codes_at(community, "teo"), SECONDS)
     assert address in community["rosa"].read(f"/etc/meshd/{NET}/friends")
 
 
