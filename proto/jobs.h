@@ -114,7 +114,6 @@ enum job_error {
 
 /* --- JOB_MX_LOOKUP, JOB_MX_HERE --- */
 
-/* A larger RRset fails the lookup, since a truncated one could give the domain to the wrong member. */
 enum mx_lookup_status {
 	MX_LOOKUP_OK,        /* two name servers (or the only one) agree on `records` */
 	MX_LOOKUP_NO_ANSWER, /* no authoritative server answered */

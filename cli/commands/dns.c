@@ -66,9 +66,7 @@ static bool ask_to_move(const char *domain)
 {
 	print_wrapped_with(stdout, 0,
 	        _("Mail for %s might currently go to another server. Once it uses your relays, mail for "
-	          "mailboxes "
-	          "that "
-	          "exist only there will bounce, and any filtering service will be bypassed."),
+	          "mailboxes that exist only there will bounce, and any filtering service will be bypassed."),
 	        domain);
 	return ask_yes_or_no(_("Are all its mailboxes here, and should its mail come here?")) == REPLY_YES;
 }

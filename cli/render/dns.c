@@ -56,10 +56,9 @@ static const struct code_text note_texts[] = {
         {"misspelled", N_("{host} is not your MX name. It is mistyped, or your DNS panel appended {origin} "
                           "because the final dot was missing.")},
         {"ask", N_("Mail for {domain} might currently go to another server, such as a provider or a spam "
-                   "filter. "
-                   "While you use one, don't add the records marked \"later\", or mail will bounce or bypass "
-                   "the filter. If all the mailboxes are on this server and you want the mail to come here, "
-                   "run:\n"
+                   "filter. While you use one, don't add the records marked \"later\", or mail will bounce "
+                   "or bypass the filter. If all the mailboxes are on this server and you want the mail to "
+                   "come here, run:\n"
                    "  meshctl dns --move {domain}")},
         {"other_server", N_("{domain} has an MX host that may be another server. If it has mailboxes of its "
                             "own or filters your mail, delete the MX record for your relays, or mail will "

@@ -192,7 +192,7 @@ static bool can_move(const struct planner *planner)
 		return planner->is_moving && planner->plan.is_due;
 	if (!check->is_static && mx_guard_pool_lacks_dane(planner->ctx, planner->inputs, check->domain))
 		return false;
-	/* Both of these are faults of another MX record, which the move cures. */
+	/* Both of these are problems with another MX record, which the move fixes. */
 	return planner->is_moving &&
 	       (check->state != EVIDENCE_BROKEN || check->diagnosis.code == FINDING_MX_HOST_HARMFUL ||
 	               check->diagnosis.code == FINDING_MX_WRONG_NAME);

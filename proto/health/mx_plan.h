@@ -3,7 +3,7 @@
  * Decides which MX records a local domain should gain, change, keep and lose (SPEC 9.13).
  *
  * Our relays reject mail for mailboxes that are not on this server, and they bypass any gateway. Ranking them
- * behind a provider is no cure, because senders try them whenever it defers. No probe can tell where the
+ * behind a provider doesn't help, because senders try them whenever it defers. No probe can tell where the
  * mailboxes are, so the operator has to say so by asking for a "move". The answer is not stored: the zone
  * records it.
  *

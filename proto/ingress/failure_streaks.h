@@ -21,10 +21,7 @@ enum {
 	RETRY_GAP_S = 7 * 3600,   /* Exim retries at least every 6 hours */
 };
 
-/*
- * Records the server's reply to a message, or a 4xx or 5xx reply to RCPT. `now_s` is
- * wall-clock time.
- */
+/* Records the server's reply to a message, or a 4xx or 5xx reply to RCPT. `now_s` is wall-clock time. */
 void failure_streaks_record(struct streaks *streaks, const struct envelope *envelope,
         const struct exchange_result *result, int64_t now_s);
 

@@ -8,7 +8,8 @@
 
 #include "proto/types/domain.h"
 
-enum { MX_RECORDS_MAX = 64 }; /* for one domain */
+/* A larger RRset fails the lookup, since a truncated one could give the domain to the wrong member. */
+enum { MX_RECORDS_MAX = 64 };
 
 struct mx_record {
 	uint16_t preference;
