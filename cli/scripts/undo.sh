@@ -243,6 +243,10 @@ if [ "${1:-}" = outbound ] && has_smarthost_port; then
 	undo_smarthost_port
 	exit
 fi
+if [ $# = 0 ] && has_smarthost_port && ! has_line "$journal_dir/smarthost" "smarthost$tab$etc"; then
+	part=smarthost
+	journal smarthost "$etc" # a restored backup has no journal
+fi
 
 # is_selected PART
 is_selected() {

@@ -299,8 +299,11 @@ def test_undo_warns_and_closes_the_port(setup):
     )
 
 
-def test_undo_of_all_parts_closes_the_port_too(setup):
+@pytest.mark.parametrize("is_restored", [False, True])
+def test_undo_of_all_parts_closes_the_port_too(setup, is_restored):
     setup.run()
+    if is_restored:  # a backup has no journal
+        (setup.directory / "undo/smarthost").unlink()
     assert "This closes port 925" in setup.run(script="undo.sh")
     assert list(setup.etc.iterdir()) == [setup.conf] and setup.conf.read_text() == "name luz\n"
 
