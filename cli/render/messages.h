@@ -75,7 +75,7 @@ struct message_template {
 /* The remedy for any problem with the local relay. */
 extern const char local_relay_remedy[];
 
-/* The remedy for a wrong or missing DNS record. Only `meshctl dns` prints the records themselves. */
+/* The remedy for a wrong or missing DNS record. Only `meshctl dns` prints a domain's records. */
 extern const char dns_remedy[];
 
 /* Defined in *_messages.c. Each table ends with a NULL code. */

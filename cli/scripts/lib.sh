@@ -711,11 +711,6 @@ self_sign() (
 	printf '%s\n' "$chain" | replace_certificates "$1"
 )
 
-# member_name: prints this member's name in its first pool, KEY16.POOL.
-member_name() {
-	printf '%.16s.%s\n' "$key" "${pools%% *}"
-}
-
 # --- Outbound mail ---
 
 configured_exits() {
