@@ -70,9 +70,10 @@ def failing(*types):
 
 
 @contextlib.contextmanager
-def mail_server(address, verdict, commands):
-    """Answers RCPT with `verdict`, and offers STARTTLS but fails it. Appends each command to `commands`."""
-    replies = {"EHLO": "250-mail\r\n250 STARTTLS", "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
+def mail_server(address, verdict, commands, extension="STARTTLS"):
+    """Answers RCPT with `verdict`, and fails STARTTLS even if offered. Appends commands to `commands`."""
+    hello = f"250-mail\r\n250 {extension}"
+    replies = {"EHLO": hello, "STAR": "454 No", "RCPT": verdict, "DATA": "354 Go on"}
 
     def serve():
         while True:

@@ -191,6 +191,18 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
     ]
 
 
+def test_missing_starttls_fails_dane_only_on_this_server(net, audit):
+    """On the path to another host, our own provider may have stripped it."""
+    key, records = Key(), ""
+    for name, address in (("here", PUBLIC), ("other", TWO)):
+        records += f"@ MX 1 {name}\n{name} A {address}\n_25._tcp.{name} TLSA 3 1 1 {'ab' * 32}\n"
+    configure(f"public_address {PUBLIC}")
+    host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}", is_parent_signed=True, key=key)
+    with mail_server(PUBLIC, "250 Yes", [], "SIZE"), mail_server(TWO, "250 Yes", [], "SIZE"):
+        results = [(each["dane"], each["reason"]) for each in audit()["tls"]["hosts"]]
+    assert results == [("failed", failure("no-starttls")), ("not_run", failure("no-starttls"))]
+
+
 def test_mx_host_may_have_an_underscore(net, audit):
     records = (
         f"@ MX 1 _dc-mx.1\n_dc-mx.1 A {LOCAL}\n@ MX 2 _dc-mx.2\n_dc-mx.2 A {LOCAL}\n_dc-mx.2 A {UNROUTED}"
