@@ -244,6 +244,7 @@ def paz_leaves_dns(community):
     and the name servers withdraw paz's address. Nobody has to edit a zone."""
     show_luz_in_dns(community, "ana", "rosa")
     community.wait_for_status("luz", "Withdrawn from DNS: it reports")
+    community.wait_for_status("luz", "paz failing no")  # once luz has queried the name servers again
     community.show("luz", "meshctl status", [TABLE])
 
 
