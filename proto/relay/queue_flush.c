@@ -91,7 +91,16 @@ static void track_homes(
 	}
 }
 
-/* Requests a flush for each home that passes its probes, but to which the MTA could not connect. */
+/* Returns true if the ingress or its server was down. A running server's 421 reaches us as 451. */
+static bool is_deferred_by_outage(const struct queue_stats *queued)
+{
+	enum { SERVER_DOWN_CODE = 421 };
+
+	return queued->deferral == DEFERRAL_CONNECTION ||
+	       (queued->deferral == DEFERRAL_REPLY && queued->reply_code == SERVER_DOWN_CODE);
+}
+
+/* Requests a flush for each home that passes its probes, but was down when the MTA last tried it. */
 static void find_missed_outages(struct queue_flush *flush, const struct context *ctx,
         const struct routes *routes, const struct queue_monitor *queue)
 {
@@ -99,7 +108,7 @@ static void find_missed_outages(struct queue_flush *flush, const struct context 
 		const struct route *route = routes_find(routes, queue->list[i].domain);
 		struct flush_state *state;
 
-		if (queue->list[i].deferral != DEFERRAL_CONNECTION || route == NULL ||
+		if (!is_deferred_by_outage(&queue->list[i]) || route == NULL ||
 		        !route_state_delivers(route->state))
 			continue;
 		state = find_state(flush, route->member);

@@ -4,7 +4,7 @@
  * waiting for the MTA's backoff.
  *
  * A flush is requested when the home monitor sees a recovery or a hold ends. It is also requested, with a
- * backoff of up to 5 min, when the MTA failed to connect to a home that passes its probes. This covers
+ * backoff of up to 5 min, when a home passes its probes but was down for the last delivery. This covers
  * outages shorter than the probe interval, and deliveries that were still timing out during the last flush.
  *
  * A pending flush waits for a fresh queue listing, so that only domains with mail are flushed, and for the
@@ -23,7 +23,7 @@
 struct queue_flush {
 	struct flush_state *list; /* one for each monitored home, sorted by member */
 	unsigned count;
-	uint64_t queue_generation; /* last queue listing checked for connection failures */
+	uint64_t queue_generation; /* last queue listing checked for missed outages */
 };
 
 /* Frees the state. */

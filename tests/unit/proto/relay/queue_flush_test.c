@@ -63,6 +63,20 @@ static void flushes_after_outage_missed_by_probes(void **state)
 	assert_in_range(rig.record.jobs[JOB_FLUSH], 5, 6);
 }
 
+static void flushes_after_server_restart_missed_by_probes(void **state)
+{
+	struct queue_stats *queued = start_with_queued_mail();
+
+	(void)state;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 451;
+	rig_pass(5 * MINUTE_MS);
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], 0);
+	queued->reply_code = 421;
+	rig_pass(MINUTE_MS);
+	assert_in_range(rig.record.jobs[JOB_FLUSH], 1, 2);
+}
+
 static void flushes_again_for_a_delivery_that_fails_after_the_recovery(void **state)
 {
 	struct queue_stats *queued = start_with_queued_mail();
@@ -107,6 +121,7 @@ static void does_not_wait_for_another_friends_changes(void **state)
 
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
         RIG_TEST(endless_refresh_requests_cause_few_flushes), RIG_TEST(flushes_after_outage_missed_by_probes),
+        RIG_TEST(flushes_after_server_restart_missed_by_probes),
         RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
         RIG_TEST(waits_until_the_maps_have_the_new_next_hop),
         RIG_TEST(does_not_wait_for_another_friends_changes))
