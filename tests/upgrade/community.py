@@ -71,7 +71,7 @@ class PackagedCommunity(Community):
             self.setup_relay(name)
             self.setup_publisher(name, "nsd")
 
-    def setup_roles_with_2_0(self, name):
+    def setup_roles_with_old_release(self, name):
         """The shared helpers expect the current wording."""
         machine = self[name]
         output = machine.sh("meshctl setup relay --yes", check=False)

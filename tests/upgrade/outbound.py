@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Outbound mail for the upgrade test: set up with 2.0's commands, and checked at the external receiver."""
+"""Outbound mail for the upgrade test: set up with the old release, and checked at the external receiver."""
 
 import re
 
@@ -13,7 +13,7 @@ EXIT_OF = {"ana": "rosa", "luz": "ana"}
 DAILY_LIMIT = 5000
 
 
-def set_up_with_2_0(c, home):
+def set_up_with_old_release(c, home):
     exit_name = EXIT_OF[home]
     c[exit_name].sh(f"meshctl setup exit {DAILY_LIMIT} --yes")
     wait_until(f"{home} sees the exit", lambda: c.member(home, exit_name)["offers_exit"], SECONDS, 1)

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Upgrades a community from the oldest saved release to this tree's package, one member at a time.
+"""Upgrades a community from a saved release (--release) to this tree's package, one member at a time.
 
 It starts from that release's package, backups and state. Throughout the upgrade, a sender that requires DANE
 writes to both homes, and both homes send through an exit. The upgrade needs no changes to settings or DNS.
+It raises no alert, and does not repeat the one that the old release has sent about a dead name server.
 
 The new package is given by --deb or built here; the old one is built from its commit. dev/platforms runs this
 test, while dev/check runs only test_state.py.
@@ -22,14 +23,13 @@ from tests.support import sandbox
 from tests.support.build import SOURCE
 from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, POOL
-from tests.upgrade import community, interface, outbound
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL, POOL_PARENT
+from tests.upgrade import alerts, community, interface, outbound
 from tests.upgrade.community import DOMAINS, NUMBERS, RELAYS, STATE_DB
-from tests.upgrade.release import RELEASES, build_package, package_of
+from tests.upgrade.release import DIRECTORY, build_package, package_of
 
-pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=1700), pytest.mark.ordered]
 
-RELEASE = RELEASES[0]
 RECIPIENTS = [f"marta@{domain}" for domain in DOMAINS.values()]
 REFUSED = "pepe@luz.example"  # luz's server rejects this recipient's mail after DATA
 SEND_INTERVAL_SECONDS = 2
@@ -60,8 +60,13 @@ def new_package(pytestconfig):
 
 
 @pytest.fixture(scope="module")
-def c(new_package):
-    with community.booted(package_of(RELEASE)) as c:
+def release(pytestconfig):
+    return DIRECTORY / pytestconfig.getoption("--release")
+
+
+@pytest.fixture(scope="module")
+def c(release, new_package):
+    with community.booted(package_of(release)) as c:
         yield c
 
 
@@ -104,16 +109,12 @@ def traffic(c):
     traffic.stop()
 
 
-def is_old(machine):
-    return machine.package == package_of(RELEASE)
-
-
-def restore(c, name, package):
+def restore(c, release, name, package):
     """Restores a member from the release fixture onto a fresh machine."""
     machine = c[name]
     machine.install(package)
     for file in ("backup.tar", "state.db"):
-        shutil.copy(RELEASE / name / file, machine.path("/root"))
+        shutil.copy(release / name / file, machine.path("/root"))
     machine.sh(f"install -d -o meshd -g meshd {os.path.dirname(STATE_DB)}")
     machine.sh(f"install -o meshd -g meshd -m 600 /root/state.db {STATE_DB}")
     machine.sh("meshctl restore --yes /root/backup.tar")
@@ -168,26 +169,38 @@ def before():
     return {}
 
 
-def test_old_release_starts_from_its_fixtures(c, before):
+def test_old_release_starts_from_its_fixtures(c, release, before):
     for zone in community.ZONES:
-        c.set_zone(zone, sandbox.read(RELEASE / f"{zone}.zone"))
-    community.for_each(NUMBERS, lambda name: restore(c, name, package_of(RELEASE)))
-    community.for_each(RELAYS, c.setup_roles_with_2_0)
+        c.set_zone(zone, sandbox.read(release / f"{zone}.zone"))
+    community.for_each(NUMBERS, lambda name: restore(c, release, name, package_of(release)))
+    community.for_each(RELAYS, c.setup_roles_with_old_release)
     c.external.sh("postconf -e smtp_tls_security_level=dane-only && systemctl reload postfix")
     c.wait_until_healthy()
     for home in outbound.EXIT_OF:
-        outbound.set_up_with_2_0(c, home)
+        outbound.set_up_with_old_release(c, home)
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     before["metrics"], before["records"] = metric_types(c["ana"]), pool_records(c)
     assert before["metrics"] and all(before["records"].values()), before["records"]
+
+
+def test_old_release_alerts_about_a_standing_problem(c, before):
+    for name in NUMBERS:
+        alerts.start_recording(c[name])
+    before["delegation"] = c.zones[POOL_PARENT]
+    c.add_records(POOL_PARENT, f"{POOL}. NS dead.{POOL_PARENT}.\ndead A {EXTERNAL}")
+    community.for_each(NUMBERS, c.check)
+    for name in NUMBERS:
+        c.wait_for_finding(name, "ns_faulty")
+    for name in NUMBERS:
+        alerts.wait_for(c[name], "test", "firing")
 
 
 def test_old_release_quarantines_a_message(c, traffic, before):
     luz = c["luz"]
     traffic.wait()
     luz.write("/etc/postfix/refused", f"/^To: {REFUSED}/ REJECT\n")
-    luz.sh("postconf -e header_checks=regexp:/etc/postfix/refused && systemctl restart postfix")
     luz.sh(f"systemctl stop {INGRESS}")
+    luz.sh("postconf -e header_checks=regexp:/etc/postfix/refused && systemctl restart postfix")
     before["refused"] = traffic.send(REFUSED)
     wait_until("it is queued", lambda: any(REFUSED in c.queue(name) for name in RELAYS), SECONDS, 1)
     luz.sh(f"systemctl start {INGRESS}")
@@ -209,8 +222,8 @@ def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
     c["rosa"].sh("ip link set wan up")
 
 
-def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
-    assert is_old(c["ana"]) and not is_old(c[outbound.EXIT_OF["ana"]])
+def test_old_homes_work_with_a_new_relay_and_exit(c, traffic, new_package):
+    assert c["ana"].package != new_package == c[outbound.EXIT_OF["ana"]].package
     c["luz"].sh(f"systemctl start {INGRESS}")
     c.wait_until_healthy()
     traffic.wait()
@@ -218,7 +231,7 @@ def test_old_homes_work_with_a_new_relay_and_exit(c, traffic):
 
 def test_new_home_works_with_an_old_relay_and_exit(c, traffic, new_package):
     upgrade(c, "luz", new_package)
-    assert not is_old(c["luz"]) and is_old(c[outbound.EXIT_OF["luz"]])
+    assert c[outbound.EXIT_OF["luz"]].package != new_package
     c["luz"].sh(f"systemctl stop {INGRESS}")
     queue_at(c, traffic, "ana")
     c["luz"].sh(f"systemctl start {INGRESS}")
@@ -249,31 +262,45 @@ def test_every_message_is_in_its_mailbox(c, traffic):
     assert {number: set(copies) for number, copies in c.mail.delivered().items()} == mailboxes
 
 
+def test_the_upgrade_sends_no_alert(c):
+    for name in NUMBERS:
+        alerts.wait_until_due(c[name])
+    for name in NUMBERS:
+        alerts.wait_for(c[name], "test", "firing")
+
+
+def test_the_new_version_resolves_the_old_alert(c, before):
+    c.set_zone(POOL_PARENT, before["delegation"])
+    community.for_each(NUMBERS, c.check)
+    for name in NUMBERS:
+        alerts.wait_for(c[name], "test", "firing", "resolved")
+
+
 def test_the_pool_has_the_same_records(c, before):
     assert pool_records(c) == before["records"]
 
 
 @pytest.mark.parametrize("name", NUMBERS)
-def test_status_is_unchanged(c, name):
-    kept = json.loads(sandbox.read(RELEASE / name / "status.json"))
+def test_status_is_unchanged(c, release, name):
+    kept = json.loads(sandbox.read(release / name / "status.json"))
 
     def is_the_same():
         status = c.plain_status(name)
-        for field in set(STEADY_FIELDS) - interface.retired_names(RELEASE.name):
+        for field in set(STEADY_FIELDS) - interface.retired_names(release.name):
             assert status.get(field) == kept.get(field), field
         return True
 
     wait_until("the status is the same", is_the_same, SECONDS, 1)
 
 
-def test_exit_statuses_and_metric_types_are_unchanged(c, before):
+def test_exit_statuses_and_metric_types_are_unchanged(c, release, before):
     assert exit_statuses(c["luz"]) == EXIT_STATUSES
     changed = {line.split()[2] for line in before["metrics"] - metric_types(c["ana"])}
-    assert changed <= interface.retired_names(RELEASE.name)
+    assert changed <= interface.retired_names(release.name)
 
 
-def test_the_new_version_restores_a_backup_of_the_release(c, new_package):
+def test_the_new_version_restores_a_backup_of_the_release(c, release, new_package):
     c.destroy("luz")
     c.boot("luz")
-    restore(c, "luz", new_package)
+    restore(c, release, "luz", new_package)
     c.mail.deliver("marta@luz.example")
