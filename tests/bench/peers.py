@@ -38,10 +38,11 @@ home:
 """
 
 
-def disable_delayed_acks(machine):
+def _disable_delayed_acks(machine, address):
     """Otherwise a connection can stall for 40 ms after its TLS handshake. Our ingress uses TCP_QUICKACK."""
     for route in machine.sh("ip -4 route show proto kernel").splitlines():
-        machine.sh(f"ip route change {route.replace('linkdown', '')} quickack 1")
+        if address in route.split():
+            machine.sh(f"ip route change {route.replace('linkdown', '')} quickack 1")
 
 
 def start_postfix(machine, domain, server):
@@ -49,6 +50,7 @@ def start_postfix(machine, domain, server):
 
     in_flow_delay and client name lookups are disabled, as they are on our relay.
     """
+    _disable_delayed_acks(machine, machine.vpn)  # toward the sender, this would cause a stall instead
     enable_tls(machine)
     machine.sh(
         f"postconf -e relay_domains={domain} 'transport_maps = inline:{{{domain}=relay:[{server}]}}' "
@@ -74,6 +76,8 @@ def reused_share(machine):
 
 def start_exim(machine, domain, server):
     """Needs install_exim() first."""
+    for address in (machine.vpn, machine.public):
+        _disable_delayed_acks(machine, address)
     create_certificate(machine)
     machine.sh(
         "install -o Debian-exim -m 400 /etc/ssl/private/ssl-cert-snakeoil.key /etc/exim4/key.pem && "

@@ -46,9 +46,7 @@ def build_lab(options):
     lab = Lab(options.build, {"luz": ["rosa"]}, prepare, options.quick)
     starters = {POSTFIX: peers.start_postfix, REUSING: peers.start_reusing_postfix, EXIM: peers.start_exim}
     for address_number, (server, start) in enumerate(starters.items(), 61):
-        machine = lab.add_machine(SERVERS[server], address_number, "bridge")
-        peers.disable_delayed_acks(machine)
-        start(machine, "luz.example", lab["luz"].vpn)
+        start(lab.add_machine(SERVERS[server], address_number, "bridge"), "luz.example", lab["luz"].vpn)
     # Exim opens one connection to the home per inbound session.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
     lab["luz"].sh("postconf -e in_flow_delay=0; systemctl reload postfix")
@@ -144,7 +142,7 @@ def cpu_time(lab):
 
 
 def wait(lab):
-    """A single delayed ACK (40 ms) would miss the target."""
+    """A single delayed ACK (40 ms) would miss the target. At another relay, it would flatter ours."""
     count, waits = 5 if lab.is_quick else WAITS, {}
     for server in SERVERS:
         waits[server] = [send_message(lab, server, True) for _ in range(count)]
@@ -154,6 +152,8 @@ def wait(lab):
     parts = profile(collections.Counter(medians))
     name = "Time until accepted, no network delay"
     yield compared(name, sides, "ms", at_most=40, profile=parts, key="wait", is_timed=True)
+    slowest = max(ms for server, ms in sides.items() if server != OURS)
+    yield Figure(f"{name}: slowest other relay", slowest, "ms", at_most=40, is_timed=True)
 
 
 def distance(lab):
