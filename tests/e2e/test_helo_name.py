@@ -41,7 +41,10 @@ def community(build):
 def wait_for_banner(community, name):
     def has_name():
         community["ana"].sh("meshctl relay-config")  # as its timer would
-        return smtp.converse(to=community["ana"].public, machine=community.external) == [f"220 {name} ESMTP"]
+        (greeting,) = smtp.converse(to=community["ana"].public, machine=community.external)
+        settings = community["ana"].read(f"{RELAY_CONFIG}/main.cf")
+        assert greeting == f"220 {name} ESMTP", (greeting, re.findall("meshd_helo_name = .*", settings))
+        return True
 
     wait_until(f"ana greets as {name}", has_name, SECONDS, interval=1)
 
