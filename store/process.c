@@ -45,7 +45,7 @@ static void on_handle_closed(uv_handle_t *handle)
 	free(process);
 }
 
-void process_abandon(struct process *process)
+static void close_handles(struct process *process)
 {
 	process->open_handles = 2;
 	uv_close((uv_handle_t *)&process->timer, on_handle_closed);
@@ -98,7 +98,7 @@ static void finish(struct process *process)
 	        !quote_first_line(process->files[STDOUT_FILENO], result))
 		snprintf(result->message, sizeof result->message, "%s: exit status %d", process->name,
 		        result->exit_status);
-	process_abandon(process); /* `process` stays valid until the loop closes its handles */
+	close_handles(process); /* `process` stays valid until the loop closes its handles */
 	process->done(process->context, result);
 }
 
@@ -121,12 +121,17 @@ static void on_child_signal(uv_signal_t *handle, int number)
 	finish(process);
 }
 
+static void kill_child(const struct process *process)
+{
+	kill(process->leads_group ? -process->pid : process->pid, SIGKILL);
+}
+
 static void on_timeout(uv_timer_t *timer)
 {
 	struct process *process = timer->data;
 
 	describe(process, PROCESS_TIMED_OUT, "timed out");
-	kill(process->leads_group ? -process->pid : process->pid, SIGKILL);
+	kill_child(process);
 }
 
 static void on_start_failed(uv_timer_t *timer)
@@ -208,6 +213,15 @@ struct process *process_start(
 		uv_timer_start(&process->timer, on_timeout, options->timeout_ms, 0);
 	}
 	return process;
+}
+
+void process_cancel(struct process *process)
+{
+	if (process->result.outcome != PROCESS_NOT_STARTED) {
+		kill_child(process);
+		waitpid(process->pid, NULL, 0);
+	}
+	close_handles(process);
 }
 
 static void copy_result(void *context, const struct process_result *result)

@@ -65,8 +65,11 @@ typedef void process_done_fn(void *context, const struct process_result *result)
 struct process *process_start(
         uv_loop_t *loop, const struct process_options *options, process_done_fn *done, void *context);
 
-/* Detaches from the child: `done` will not be called. The loop must run again to free the handle. */
-void process_abandon(struct process *process);
+/*
+ * Kills the child and any group it leads, and waits for the child to exit. `done` will not be called. The
+ * loop must run again to free the handle.
+ */
+void process_cancel(struct process *process);
 
 /* Runs a program and waits for it. Returns true if it exited with 0. The caller frees result->output. */
 bool process_run(const struct process_options *options, struct process_result *result);

@@ -41,7 +41,7 @@ void job_runner_destroy(struct job_runner *runner)
 		return;
 	for (struct running_job *job = runner->running; job != NULL; job = next) {
 		next = job->next;
-		process_abandon(job->process);
+		process_cancel(job->process);
 		free(job);
 	}
 	free(runner);

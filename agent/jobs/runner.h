@@ -20,7 +20,10 @@ typedef void job_done_fn(void *context, const struct job_result *result);
 /* Returns an idle runner, never NULL. The arguments must outlive it. */
 struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths);
 
-/* Frees the runner; NULL is allowed. Running jobs finish, without a callback. */
+/*
+ * Frees the runner; NULL is allowed. Running jobs are killed without a callback, so that they cannot
+ * overwrite what a restore or the next meshd writes.
+ */
 void job_runner_destroy(struct job_runner *runner);
 
 /*

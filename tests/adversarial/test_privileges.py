@@ -19,7 +19,6 @@ from tests.support import smtp
 from tests.support.build import SOURCE
 from tests.support.community import RELAY
 from tests.support.machine import Machine
-from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
 pytestmark = [pytest.mark.sandbox(seconds=60), pytest.mark.ordered]
@@ -31,12 +30,6 @@ QUEUE = f"/var/spool/meshd-relay/{NET}"
 TARGET = "/etc/target"  # root-owned directory containing `secret`, the target of the attacks
 PIN = "ab" * 32
 ROUTE = f"luz.test active 10.66.0.21 2525 {PIN}"
-
-
-def stop_meshd(machine):
-    """Also waits for the workers, which write state files and are not killed by the fake systemctl."""
-    machine.sh(f"systemctl stop meshd@{NET}")
-    wait_until("meshd's workers have ended", lambda: not machine.run("pgrep", "-u", "meshd", check=False))
 
 
 @pytest.fixture(scope="module")
@@ -52,7 +45,7 @@ def rosa(build):
     )
     rosa.sh("postconf -e inet_interfaces=loopback-only")
     rosa.sh("meshctl config set home 192.0.2.1 25; meshctl domain add rosa.test")
-    stop_meshd(rosa)
+    rosa.sh(f"systemctl stop meshd@{NET}")
     return rosa
 
 
@@ -211,7 +204,7 @@ def test_helper_does_not_inherit_roots_terminal(rosa, key, program, user, comman
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])
 def test_ingress_and_milter_cannot_read_key_or_state(rosa, user):
     rosa.sh(f"systemctl start meshd@{NET}", check=False)
-    stop_meshd(rosa)
+    rosa.sh(f"systemctl stop meshd@{NET}")
     as_ingress(rosa, f"cat {ETC}/tls.pem")
     for path in rosa.sh(f"find {ETC}/key {VAR}/state* -type f").split():
         with pytest.raises(AssertionError, match="Permission denied"):

@@ -127,12 +127,32 @@ static void a_grandchild_does_not_outlive_the_child(void **state)
 	assert_true(process_succeeded(&result));
 }
 
+static void fail_if_called(void *context, const struct process_result *unexpected)
+{
+	(void)context;
+	fail_msg("unexpected result: %s", unexpected->message);
+}
+
+/* There is no child, and kill(2) with PID 0 would kill this program. */
+static void a_failed_start_can_be_canceled(void **state)
+{
+	const struct process_options options = {.argv = (const char *const[]){"/nonexistent", NULL}};
+	uv_loop_t loop;
+
+	(void)state;
+	assert_int_equal(uv_loop_init(&loop), 0);
+	process_cancel(process_start(&loop, &options, fail_if_called, NULL));
+	uv_run(&loop, UV_RUN_DEFAULT);
+	assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {T(runs_without_pidfd_open),
 	        T(handles_data_larger_than_pipe_buffer), T(failure_sets_message),
 	        T(a_missing_program_is_not_started), T(the_environment_is_replaced),
-	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child)};
+	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child),
+	        T(a_failed_start_can_be_canceled)};
 
 	return cmocka_run_group_tests(tests, deny_pidfd_open, NULL);
 }
