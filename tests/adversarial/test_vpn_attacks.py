@@ -82,6 +82,7 @@ def test_operator_can_open_port_25(community):
 def test_friend_cannot_relay_during_a_flush(community):
     community["luz"].sh(f"systemctl stop meshd-vpn@{NET}; nft delete table inet meshd_{NET}")
     assert_eva_cannot_relay(community)
+    assert "from_vpn" not in community["luz"].sh("nft list ruleset")  # so the routing rule stopped her
 
 
 def test_uninstalling_removes_the_routing_rules(community):
