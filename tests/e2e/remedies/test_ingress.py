@@ -105,8 +105,17 @@ def test_root_owns_the_state_directory(community, luz, operator):
     community.configure("rosa", "relay", "yes")
 
 
+def move_state_to_tmpfs(machine):
+    """A test machine's /var is an overlay, which Debian 13's mount(8) cannot remount."""
+    machine.sh("mkdir /tmp/disk && mount -t tmpfs disk /tmp/disk")
+    machine.sh(f"systemctl stop meshd@{NET} && cp -a /var/lib/meshd /tmp/disk")
+    machine.sh(f"mount --bind /tmp/disk/meshd /var/lib/meshd && systemctl start meshd@{NET}")
+
+
 @pytest.mark.remedy("state_not_writable/roster", "doctor:disk_read_only")
 def test_state_is_on_a_read_only_disk(community, luz, operator):
+    move_state_to_tmpfs(luz)
+    community.wait_until_mail_arrives("luz")
     state = f"/var/lib/meshd/{NET}"
     current = f"jq '.relays[] | select(.until_s == 0).public4' {state}/ingress-relays.json"
     community.wait_for_output("luz", current, community["rosa"].public)  # so that her leaving is a change
