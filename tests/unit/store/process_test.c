@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
@@ -133,17 +134,28 @@ static void fail_if_called(void *context, const struct process_result *unexpecte
 	fail_msg("unexpected result: %s", unexpected->message);
 }
 
+static void start_and_cancel(const char *const *argv)
+{
+	uv_loop_t loop;
+
+	assert_int_equal(uv_loop_init(&loop), 0);
+	process_cancel(process_start(&loop, &(struct process_options){.argv = argv}, fail_if_called, NULL));
+	assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* no child is left */
+	uv_run(&loop, UV_RUN_DEFAULT);
+	assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+static void cancel_waits_for_the_child(void **state)
+{
+	(void)state;
+	start_and_cancel((const char *const[]){"sleep", "600", NULL});
+}
+
 /* There is no child, and kill(2) with PID 0 would kill this program. */
 static void a_failed_start_can_be_canceled(void **state)
 {
-	const struct process_options options = {.argv = (const char *const[]){"/nonexistent", NULL}};
-	uv_loop_t loop;
-
 	(void)state;
-	assert_int_equal(uv_loop_init(&loop), 0);
-	process_cancel(process_start(&loop, &options, fail_if_called, NULL));
-	uv_run(&loop, UV_RUN_DEFAULT);
-	assert_int_equal(uv_loop_close(&loop), 0);
+	start_and_cancel((const char *const[]){"/nonexistent", NULL});
 }
 
 int main(void)
@@ -152,7 +164,7 @@ int main(void)
 	        T(handles_data_larger_than_pipe_buffer), T(failure_sets_message),
 	        T(a_missing_program_is_not_started), T(the_environment_is_replaced),
 	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child),
-	        T(a_failed_start_can_be_canceled)};
+	        T(cancel_waits_for_the_child), T(a_failed_start_can_be_canceled)};
 
 	return cmocka_run_group_tests(tests, deny_pidfd_open, NULL);
 }
