@@ -12,9 +12,14 @@ enum {
 	ALERT_MS = 30 * MINUTE, /* allows for a probe, a name server audit and the alert delay */
 };
 
-/* When each name server started directing a domain's mail to an unrelated MTA, or 0. */
+/* A name server's answer that directs a domain's mail to an unrelated MTA. */
+struct misdirection {
+	const struct node *former_owner; /* of that MTA's address; NULL if the answer is harmless */
+	int64_t since_ms;
+};
+
 struct bouncing {
-	int64_t since_ms[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
+	struct misdirection answers[WORLD_PUBLISHERS][WORLD_DOMAINS_MAX];
 };
 
 static enum excuse excuse_owner(
@@ -56,13 +61,12 @@ static void check_domain(struct world *world, struct bouncing *bouncing, const s
 {
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++) {
 		const struct internet_host *host = dns_find_reassigned_address(world, i, domain->home);
-		int64_t *since_ms = &bouncing->since_ms[i][domain->index];
+		const struct node *former_owner = host != NULL ? host->owner : NULL;
+		struct misdirection *answer = &bouncing->answers[i][domain->index];
 
-		if (host == NULL)
-			*since_ms = 0;
-		else if (*since_ms == 0)
-			*since_ms = world->now_ms;
-		else if (*since_ms <= world->now_ms - ALERT_MS)
+		if (answer->former_owner != former_owner)
+			*answer = (struct misdirection){former_owner, world->now_ms};
+		else if (host != NULL && answer->since_ms <= world->now_ms - ALERT_MS)
 			check_owner_is_alerted(world, domain, host);
 	}
 }
