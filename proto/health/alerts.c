@@ -96,32 +96,19 @@ static uint64_t now_s(const struct context *ctx)
 	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
 }
 
-/* Parses the ID of a legacy alert: "DOMAIN", "CAUSE" or "CAUSE KEY16". */
-static struct alert_subject parse_legacy_id(const char *id)
-{
-	struct alert_subject subject = {.is_outage = strchr(id, '.') != NULL};
-	int length = (int)strcspn(id, " ");
-
-	if (subject.is_outage)
-		finding_set_name(subject.domain, id);
-	else
-		snprintf(subject.cause, sizeof subject.cause, "%.*s", length, id);
-	if (id[length] != '\0')
-		snprintf(subject.member, sizeof subject.member, "%.*s", KEY_POOL_LENGTH, id + length + 1);
-	return subject;
-}
-
 void alerts_restore(struct alerts *alerts, struct bytes value)
 {
 	struct alert record = {.since_s = 0};
 
 	if (!persist_decode(value, &record_schema, &record))
 		return;
-	record.is_legacy = record.subject.cause[0] == '\0';
-	if (record.is_legacy)
-		record.subject = parse_legacy_id(record.id);
-	record.code = finding_code_named(record.subject.cause);
-	*get_or_insert(alerts, record.id) = record;
+	struct alert *alert = get_or_insert(alerts, record.id);
+
+	/* Records from before 2.2 have no cause. Left empty, they are deleted by the next drop_ended(). */
+	if (record.subject.cause[0] == '\0')
+		return;
+	*alert = record;
+	alert->code = finding_code_named(record.subject.cause);
 }
 
 static void persist(struct context *ctx, const struct alert *alert)
@@ -239,48 +226,6 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 static bool has_lasted(const struct alert *alert, const struct context *ctx)
 {
 	return now_s(ctx) >= alert->since_s + ALERT_DELAY_S;
-}
-
-/* Returns true if `legacy` may have been sent for `alert`. A silent relay used to break its domains. */
-static bool is_successor(const struct alert *alert, const struct alert *legacy)
-{
-	if (legacy->subject.is_outage)
-		return have_same_name(alert, legacy) ||
-		       (!alert->subject.is_outage && (alert->code == FINDING_RELAY_NOT_CONNECTED ||
-		                                             alert->code == FINDING_RELAY_FAILS));
-	return have_same_name(alert, legacy) && strcmp(alert->subject.member, legacy->subject.member) == 0;
-}
-
-/*
- * Hands a legacy alert over to the subjects that replace it, so that an upgrade does not repeat it. Waits
- * until one of them is due, because the first findings after startup are often transient.
- */
-static void migrate(struct alerts *alerts, struct context *ctx, struct alert *legacy)
-{
-	bool is_settled = false, has_warning = false;
-
-	for (unsigned i = 0; i < alerts->count; i++) {
-		const struct alert *alert = &alerts->list[i];
-
-		if (alert->is_failing && is_successor(alert, legacy)) {
-			legacy->is_hidden = true;
-			has_warning |= !alert->subject.is_outage;
-			is_settled |= has_lasted(alert, ctx);
-		}
-	}
-	for (unsigned i = 0; i < alerts->count && is_settled; i++) {
-		struct alert *alert = &alerts->list[i];
-
-		/* If a silent relay accounts for the old alert, an outage may be news. */
-		if (alert->is_failing && is_successor(alert, legacy) &&
-		        !(has_warning && alert->subject.is_outage)) {
-			alert->is_raised |= legacy->is_raised;
-			alert->has_local_copy |= legacy->has_local_copy;
-			alert->sent_s = now_s(ctx);
-			persist(ctx, alert);
-			legacy->since_s = 0;
-		}
-	}
 }
 
 /* --- Subjects that are no longer seen --- */
@@ -426,8 +371,6 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 			alert->is_hidden = is_untestable(alert, ctx, checks) ||
 			                   is_explained(alert, warnings) ||
 			                   (was_reported(alert) && lacks_evidence(alert, ctx, inputs));
-		if (alert->is_legacy)
-			migrate(alerts, ctx, alert);
 		if (alert->is_hidden)
 			alert->paused_s = 0;
 		else if (alert->paused_s == 0)
@@ -453,7 +396,7 @@ static bool is_resolved(
 	if (alert->failing_ms == 0) { /* not seen since startup */
 		const struct path_check *check = path_checks_get(checks, name_of(&alert->subject));
 
-		return (check != NULL && check->state == EVIDENCE_VERIFIED && !alert->is_legacy) ||
+		return (check != NULL && check->state == EVIDENCE_VERIFIED) ||
 		       ctx->now.mono_ms >= ctx->started_ms + ALERT_REDETECT_MS;
 	}
 	if (!was_reported(alert))

@@ -52,7 +52,6 @@ struct alert {
 
 	/* Not persisted */
 	enum finding_code code; /* FINDING_NONE if this version does not know the cause */
-	bool is_legacy;         /* saved by 2.1 or earlier, which recorded either the domain or the cause */
 	bool is_failing;        /* the subject was failing in the latest alerts_run() */
 	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
 	int64_t hidden_ms;      /* if `is_hidden`: since when (monotonic) */

@@ -3,7 +3,7 @@
 
 It starts from that release's package, backups and state. Throughout the upgrade, a sender that requires DANE
 writes to both homes, and both homes send through an exit. The upgrade needs no changes to settings or DNS.
-It raises no alert, and does not repeat the one that the old release has sent about a dead name server.
+It raises no new alert. The old release's alert about a dead name server is repeated only after 2.0 and 2.1.
 
 The new package is given by --deb or built here; the old one is built from its commit. dev/platforms runs this
 test, while dev/check runs only test_state.py.
@@ -262,18 +262,24 @@ def test_every_message_is_in_its_mailbox(c, traffic):
     assert {number: set(copies) for number, copies in c.mail.delivered().items()} == mailboxes
 
 
-def test_the_upgrade_sends_no_alert(c):
+@pytest.fixture
+def standing_alerts(pytestconfig):
+    """The alerts about the dead name server. meshd discards the record of one sent before 2.2."""
+    return ["firing"] * (2 if pytestconfig.getoption("--release") in ("2.0", "2.1") else 1)
+
+
+def test_the_upgrade_sends_no_new_alert(c, standing_alerts):
     for name in NUMBERS:
         alerts.wait_until_due(c[name])
     for name in NUMBERS:
-        alerts.wait_for(c[name], "test", "firing")
+        alerts.wait_for(c[name], "test", *standing_alerts)
 
 
-def test_the_new_version_resolves_the_old_alert(c, before):
+def test_the_new_version_resolves_the_old_alert(c, before, standing_alerts):
     c.set_zone(POOL_PARENT, before["delegation"])
     community.for_each(NUMBERS, c.check)
     for name in NUMBERS:
-        alerts.wait_for(c[name], "test", "firing", "resolved")
+        alerts.wait_for(c[name], "test", *standing_alerts, "resolved")
 
 
 def test_the_pool_has_the_same_records(c, before):

@@ -360,55 +360,37 @@ static void a_domain_that_stays_broken_does_not_silence_later_failures(void **st
 	}
 }
 
-/* Restores a raised alert in the format of 2.1. */
-static void restore_legacy(const char *id)
+/* Restores a raised alert from an earlier version. Before 2.2, there was no `cause`. */
+static void restore_raised(const char *id, const char *cause)
 {
+	struct saved {
+		char id[32], cause[32];
+		uint64_t since_s;
+		bool is_raised, has_local_copy;
+	} record = {.since_s = 1, .is_raised = true};
 	static const struct field fields[] = {
-	        FIELD(FIELD_STRING, struct alert, id, 0),
-	        FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
-	        FIELD(FIELD_FLAG, struct alert, is_raised, 0),
+	        FIELD(FIELD_STRING, struct saved, id, 0),
+	        FIELD(FIELD_UINT, struct saved, since_s, INT64_MAX),
+	        FIELD(FIELD_FLAG, struct saved, is_raised, 0),
+	        FIELD(FIELD_FLAG, struct saved, has_local_copy, 0),
+	        FIELD(FIELD_STRING, struct saved, cause, 0),
 	};
-	struct alert record = {.since_s = 1, .is_raised = true};
 	struct buffer writer = {.max = SIZE_MAX};
 
 	memcpy(record.id, id, strlen(id) + 1);
-	schema_write(&writer, &(struct schema){SCHEMA(struct alert, fields)}, &record);
+	memcpy(record.cause, cause, strlen(cause) + 1);
+	schema_write(&writer, &(struct schema){SCHEMA(struct saved, fields)}, &record);
 	alerts_restore(&alerts, buffer_bytes(&writer));
 	buffer_fini(&writer);
+	assert_int_equal(alerts.count, 1);
 }
 
-static void upgrade_repeats_no_alert_and_silences_no_new_one(void **state)
+static void upgrade_discards_an_alert_without_a_cause(void **state)
 {
 	(void)state;
-	restore_legacy("a.test");
-	restore_legacy("spf_lists_former_exit");
-	break_domain(0);
-	strcpy(warning.domain, "b.test");
-	warn(FINDING_SPF_LISTS_FORMER_EXIT);
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	domains[0].diagnosis.code = FINDING_MX_ELSEWHERE;
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
-	warnings.count = 0;
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
-}
-
-static void upgrade_does_not_repeat_an_outage_that_is_now_a_warning(void **state)
-{
-	(void)state;
-	restore_legacy("a.test");
+	restore_raised("a.test", "");
 	assert_int_equal(run_after(0, JOB_OK), NOTHING);
-	warn(FINDING_RELAY_NOT_CONNECTED);
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	warnings.count = 0;
-	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
-}
-
-static void upgrade_does_not_hide_an_outage_behind_a_silent_relay(void **state)
-{
-	(void)state;
-	restore_legacy("a.test");
-	warn(FINDING_RELAY_NOT_CONNECTED);
+	assert_int_equal(alerts.count, 0);
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 }
@@ -459,7 +441,7 @@ static void upgrade_does_not_resolve_a_retired_warning(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < 2; i++) {
-		restore_legacy(retired[i]);
+		restore_raised(retired[i], retired[i]);
 		assert_int_equal(run_after(ALERT_REDETECT_MS, JOB_OK), NOTHING);
 		assert_int_equal(alerts.count, 0);
 	}
@@ -631,11 +613,9 @@ static void a_problem_is_new_only_if_it_was_hidden_for_a_whole_day(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
-        TEST(upgrade_does_not_hide_an_outage_behind_a_silent_relay),
         TEST(removing_a_broken_domain_ends_its_alert), TEST(losing_yet_another_relay_alerts_again),
         TEST(a_failing_relay_that_starts_to_bounce_alerts_again),
-        TEST(upgrade_repeats_no_alert_and_silences_no_new_one),
-        TEST(upgrade_does_not_repeat_an_outage_that_is_now_a_warning),
+        TEST(upgrade_discards_an_alert_without_a_cause),
         TEST(alternating_causes_alert_once_each_and_resolve_together),
         TEST(a_server_that_is_mostly_down_alerts_once),
         TEST(one_fault_is_one_message_even_if_domains_fail_in_turn),
