@@ -9,20 +9,28 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
-static const struct field record_fields[] = {
-        FIELD(FIELD_STRING, struct alert, id, 0),
-        FIELD(FIELD_UINT, struct alert, since_s, INT64_MAX),
-        FIELD(FIELD_FLAG, struct alert, is_raised, 0),
-        FIELD(FIELD_FLAG, struct alert, has_local_copy, 0, .is_appended = true),
-        FIELD(FIELD_STRING, struct alert, subject.cause, 0, .is_appended = true),
-        FIELD(FIELD_STRING, struct alert, subject.detail, 0, .is_appended = true),
-        FIELD(FIELD_STRING, struct alert, subject.member, 0, .is_appended = true),
-        FIELD(FIELD_STRING, struct alert, subject.domain, 0, .is_appended = true),
-        FIELD(FIELD_FLAG, struct alert, subject.is_outage, 0, .is_appended = true),
-        FIELD(FIELD_UINT, struct alert, sent_s, INT64_MAX, .is_appended = true),
-        FIELD(FIELD_UINT, struct alert, subject.extent, INT64_MAX, .is_appended = true),
+/* The persisted part of struct alert. */
+struct record {
+	char id[sizeof(struct alert_subject)];
+	struct alert_subject subject;
+	uint64_t since_s, sent_s;
+	bool is_raised, has_local_copy; /* the audience: the operator, or else the postmaster */
 };
-static const struct schema record_schema = {SCHEMA(struct alert, record_fields)};
+
+static const struct field record_fields[] = {
+        FIELD(FIELD_STRING, struct record, id, 0),
+        FIELD(FIELD_UINT, struct record, since_s, INT64_MAX),
+        FIELD(FIELD_FLAG, struct record, is_raised, 0),
+        FIELD(FIELD_FLAG, struct record, has_local_copy, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct record, subject.cause, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct record, subject.detail, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct record, subject.member, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct record, subject.domain, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct record, subject.is_outage, 0, .is_appended = true),
+        FIELD(FIELD_UINT, struct record, sent_s, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct record, subject.extent, INT64_MAX, .is_appended = true),
+};
+static const struct schema record_schema = {SCHEMA(struct record, record_fields)};
 
 static const struct field destination_fields[] = {
         FIELD(FIELD_STRING, struct alert_destination, to, 0),
@@ -83,7 +91,22 @@ static bool have_same_name(const struct alert *a, const struct alert *b)
 
 static bool was_reported(const struct alert *alert)
 {
-	return alert->is_raised || alert->has_local_copy;
+	return alert->audience != AUDIENCE_NOBODY;
+}
+
+static bool is_raised(const struct alert *alert)
+{
+	return alert->audience == AUDIENCE_OPERATOR;
+}
+
+static bool is_failing(const struct alert *alert)
+{
+	return alert->condition == CONDITION_FAILING;
+}
+
+static bool is_hidden(const struct alert *alert)
+{
+	return alert->condition == CONDITION_HIDDEN;
 }
 
 static bool is_about_member(const struct alert *alert, const uint8_t member[KEY_SIZE])
@@ -98,7 +121,7 @@ static uint64_t now_s(const struct context *ctx)
 
 void alerts_restore(struct alerts *alerts, struct bytes value)
 {
-	struct alert record = {.since_s = 0};
+	struct record record = {.since_s = 0};
 
 	if (!persist_decode(value, &record_schema, &record))
 		return;
@@ -107,13 +130,26 @@ void alerts_restore(struct alerts *alerts, struct bytes value)
 	/* Records from before 2.2 have no cause. Left empty, they are deleted by the next drop_ended(). */
 	if (record.subject.cause[0] == '\0')
 		return;
-	*alert = record;
+	alert->subject = record.subject;
+	alert->since_s = record.since_s;
+	alert->sent_s = record.sent_s;
+	if (record.is_raised)
+		alert->audience = AUDIENCE_OPERATOR;
+	else if (record.has_local_copy)
+		alert->audience = AUDIENCE_POSTMASTER;
 	alert->code = finding_code_named(record.subject.cause);
 }
 
 static void persist(struct context *ctx, const struct alert *alert)
 {
-	persist_put(ctx, PERSIST_ALERT, text_bytes(alert->id), &record_schema, alert);
+	struct record record = {.subject = alert->subject,
+	        .since_s = alert->since_s,
+	        .sent_s = alert->sent_s,
+	        .is_raised = is_raised(alert),
+	        .has_local_copy = alert->audience == AUDIENCE_POSTMASTER};
+
+	memcpy(record.id, alert->id, sizeof record.id);
+	persist_put(ctx, PERSIST_ALERT, text_bytes(alert->id), &record_schema, &record);
 }
 
 /* Removes the alerts whose `since_s` was set to 0. */
@@ -185,7 +221,7 @@ static void note_extent(struct alert *alert, const struct context *ctx, uint64_t
 	else if (alert->worse_ms == 0)
 		alert->worse_ms = max_ms(ctx->now.mono_ms, 1);
 	else if (ctx->now.mono_ms >= alert->worse_ms + ALERT_DELAY_S * 1000L)
-		alert->is_raised = alert->has_local_copy = false;
+		alert->audience = AUDIENCE_NOBODY;
 	if (!was_reported(alert)) {
 		alert->subject.extent = extent;
 		alert->worse_ms = 0;
@@ -197,13 +233,13 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 	struct alert *alert = alert_for(alerts, subject);
 
 	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
-	if (alert->is_hidden && ctx->now.mono_ms >= alert->hidden_ms + ALERT_HIDDEN_MS) {
+	if (is_hidden(alert) && ctx->now.mono_ms >= alert->hidden_ms + ALERT_HIDDEN_MS) {
 		alert->since_s = 0;
 		alert->reveals = 0;
-		alert->is_raised = alert->has_local_copy = false;
+		alert->audience = AUDIENCE_NOBODY;
 	}
 	/* A symptom often outlasts the cause that hid it, so give it time to clear. */
-	if (alert->is_hidden && !alert->is_raised && !is_first_outage(alerts, alert) &&
+	if (is_hidden(alert) && !is_raised(alert) && !is_first_outage(alerts, alert) &&
 	        alert->reveals++ < ALERT_REVEALS_MAX)
 		alert->quiet_until_ms = ctx->now.mono_ms + ALERT_REVEALED_MS;
 	if (alert->paused_s != 0 && alert->paused_s <= now_s(ctx) && alert->failing_ms != 0) {
@@ -211,8 +247,7 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 		alert->has_relapsed = true;
 	}
 	note_extent(alert, ctx, subject->extent);
-	alert->is_failing = true;
-	alert->is_hidden = false;
+	alert->condition = CONDITION_FAILING;
 	alert->paused_s = 0;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
 	if (alert->sent_s > now_s(ctx)) /* the clock was set back */
@@ -289,7 +324,7 @@ static bool is_outage_hidden(
 	if (check == NULL || path_check_is_unused(check))
 		return false;
 	if (check->state != EVIDENCE_BROKEN)
-		return alert->is_raised && is_pending(check);
+		return is_raised(alert) && is_pending(check);
 	return was_reported(alert) || is_first_outage(alerts, alert) ||
 	       (stage < STAGE_NONE && check->stages[stage].state == EVIDENCE_BROKEN);
 }
@@ -298,7 +333,7 @@ static bool is_outage_hidden(
 static bool prevents_test(
         const struct path_check *check, const struct context *ctx, const struct alert *alert)
 {
-	if (check->state == EVIDENCE_BROKEN || (alert->is_raised && is_pending(check)))
+	if (check->state == EVIDENCE_BROKEN || (is_raised(alert) && is_pending(check)))
 		return !finding_has_trait(alert->code, TRAIT_OUTBOUND) ||
 		       finding_stage(&check->diagnosis) <= STAGE_RELAYS;
 	return alert->code == FINDING_RELAY_UNREACHED && !is_reached_since(check, ctx, alert);
@@ -347,34 +382,51 @@ static bool is_explained(const struct alert *alert, const struct warnings *warni
 	return false;
 }
 
+static bool is_warning_hidden(const struct alert *alert, const struct context *ctx,
+        const struct health_inputs *inputs, const struct path_checks *checks, const struct warnings *warnings)
+{
+	return is_untestable(alert, ctx, checks) || is_explained(alert, warnings) ||
+	       (was_reported(alert) && lacks_evidence(alert, ctx, inputs));
+}
+
+static void note_hidden(struct alert *alert, const struct context *ctx)
+{
+	if (!is_hidden(alert))
+		alert->hidden_ms = ctx->now.mono_ms;
+	alert->condition = CONDITION_HIDDEN;
+	alert->paused_s = 0;
+}
+
+static void note_absent(struct alert *alert, const struct context *ctx)
+{
+	alert->condition = CONDITION_ABSENT;
+	if (alert->paused_s == 0)
+		alert->paused_s = now_s(ctx);
+}
+
 static void update_from_findings(struct alerts *alerts, struct context *ctx,
         const struct health_inputs *inputs, const struct path_checks *checks, const struct warnings *warnings)
 {
 	struct alert_subject *failing;
 	unsigned count = alert_subjects_list(ctx, inputs, checks, warnings, &failing);
 
-	for (unsigned i = 0; i < alerts->count; i++)
-		alerts->list[i].is_failing = false;
+	for (unsigned i = 0; i < alerts->count; i++) {
+		if (is_failing(&alerts->list[i]))
+			alerts->list[i].condition = CONDITION_ABSENT;
+	}
 	for (unsigned i = 0; i < count; i++)
 		note_failing(alerts, ctx, &failing[i]);
 	free(failing);
 	for (unsigned i = 0; i < alerts->count; i++) {
 		struct alert *alert = &alerts->list[i];
 
-		if (alert->is_failing)
+		if (is_failing(alert))
 			continue;
-		if (!alert->is_hidden)
-			alert->hidden_ms = ctx->now.mono_ms;
-		if (alert->subject.is_outage)
-			alert->is_hidden = is_outage_hidden(alerts, alert, checks);
+		if (alert->subject.is_outage ? is_outage_hidden(alerts, alert, checks)
+		                             : is_warning_hidden(alert, ctx, inputs, checks, warnings))
+			note_hidden(alert, ctx);
 		else
-			alert->is_hidden = is_untestable(alert, ctx, checks) ||
-			                   is_explained(alert, warnings) ||
-			                   (was_reported(alert) && lacks_evidence(alert, ctx, inputs));
-		if (alert->is_hidden)
-			alert->paused_s = 0;
-		else if (alert->paused_s == 0)
-			alert->paused_s = now_s(ctx);
+			note_absent(alert, ctx);
 	}
 }
 
@@ -391,7 +443,7 @@ static bool was_transient(const struct alert *alert, const struct context *ctx)
 static bool is_resolved(
         const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
-	if (alert->is_failing || alert->is_hidden)
+	if (alert->condition != CONDITION_ABSENT)
 		return false;
 	if (alert->failing_ms == 0) { /* not seen since startup */
 		const struct path_check *check = path_checks_get(checks, name_of(&alert->subject));
@@ -415,9 +467,9 @@ static bool has_open_namesake(const struct alerts *alerts, const struct alert *a
 		const struct alert *other = &alerts->list[i];
 
 		/* A notice for the postmaster alone cannot replace one for the operator. */
-		bool has_same_readers = other->is_raised || (other->has_local_copy && !alert->is_raised);
+		bool has_same_readers = was_reported(other) && other->audience >= alert->audience;
 
-		if (has_same_readers && !other->is_hidden && have_same_name(other, alert) &&
+		if (has_same_readers && !is_hidden(other) && have_same_name(other, alert) &&
 		        !is_resolved(other, ctx, checks))
 			return true;
 	}
@@ -440,34 +492,34 @@ static bool is_critical(const struct alert *alert)
 
 static bool needs_reminder(const struct alert *alert, const struct context *ctx)
 {
-	return alert->is_failing && was_reported(alert) && is_critical(alert) &&
+	return is_failing(alert) && was_reported(alert) && is_critical(alert) &&
 	       now_s(ctx) >= alert->sent_s + ALERT_REMINDER_S;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
-	if (!alert->is_failing)
+	if (!is_failing(alert))
 		return was_reported(alert) && !can_end_unfixed(alert) && is_resolved(alert, ctx, checks);
 	if (ctx->now.mono_ms < max_ms(ctx->started_ms + ALERT_START_MS, alert->quiet_until_ms))
 		return false;
-	return alert->is_raised ? needs_reminder(alert, ctx) : has_lasted(alert, ctx);
+	return is_raised(alert) ? needs_reminder(alert, ctx) : has_lasted(alert, ctx);
 }
 
 static enum alert_kind kind_of(const struct alert *due)
 {
-	return due->is_failing ? ALERT_FIRING : ALERT_RESOLVED;
+	return is_failing(due) ? ALERT_FIRING : ALERT_RESOLVED;
 }
 
 /* Returns true if only the postmaster got the alert, so that nobody else may get its recovery notice. */
 static bool is_local_recovery(const struct alert *due)
 {
-	return !due->is_failing && !due->is_raised;
+	return !is_failing(due) && !is_raised(due);
 }
 
 /* The postmaster gets at most one copy of each alert or reminder, however often it is retried. */
 static bool wants_local_copy(const struct alert *due, const struct context *ctx)
 {
-	return due->is_failing ? !was_reported(due) || needs_reminder(due, ctx) : !due->is_raised;
+	return is_failing(due) ? !was_reported(due) || needs_reminder(due, ctx) : !is_raised(due);
 }
 
 /* Picks the alert to send next, preferring one that is for the postmaster. Returns NULL if none is due. */
@@ -493,8 +545,8 @@ static void select_companions(struct alerts *alerts, const struct context *ctx, 
 
 		if (needs_reminder(due, ctx))
 			other->is_in_request |=
-			        other->is_failing && was_reported(other) && is_critical(other);
-		else if (other->is_failing && !other->is_raised)
+			        is_failing(other) && was_reported(other) && is_critical(other);
+		else if (is_failing(other) && !is_raised(other))
 			other->is_in_request |= alert_subjects_share_cause(&due->subject, &other->subject);
 	}
 }
@@ -505,7 +557,7 @@ static void add_name(struct domain_list *names, const struct alert *alert, const
 	const char *name = name_of(&alert->subject);
 	const struct path_check *check = path_checks_get(checks, name);
 
-	if (alert->is_failing && check != NULL && check->diagnosis.code != alert->code)
+	if (is_failing(alert) && check != NULL && check->diagnosis.code != alert->code)
 		name = alert->subject.cause;
 	for (unsigned i = 0; i < names->count; i++) {
 		if (strcmp(names->names[i], name) == 0)
@@ -552,7 +604,7 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 		        is_local_recovery(alert) != is_local)
 			continue;
 		alert->is_in_request = true;
-		if (alert->is_failing)
+		if (is_failing(alert))
 			select_companions(alerts, ctx, alert);
 	}
 	for (unsigned i = 0; i < alerts->count; i++) {
@@ -561,7 +613,7 @@ bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const stru
 		if (!alert->is_in_request)
 			continue;
 		batch->wants_local_copy |= wants_local_copy(alert, ctx);
-		batch->is_reminder &= alert->is_raised;
+		batch->is_reminder &= is_raised(alert);
 		add_name(&batch->subjects, alert, checks);
 	}
 	return batch->subjects.count > 0 || is_test_due(alerts, ctx);
@@ -606,15 +658,15 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
 
 static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind kind)
 {
-	const char *detail = alert->is_raised && kind == ALERT_FIRING ? "reminder" : NULL;
+	const char *detail = is_raised(alert) && kind == ALERT_FIRING ? "reminder" : NULL;
 
-	alert->is_raised = kind == ALERT_FIRING;
+	alert->audience = kind == ALERT_FIRING ? AUDIENCE_OPERATOR : AUDIENCE_NOBODY;
 	alert->sent_s = now_s(ctx);
 	context_event(
-	        ctx, &(struct event){.code = alert->is_raised ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
+	        ctx, &(struct event){.code = is_raised(alert) ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
 	                     .detail = detail,
 	                     .reason = text_reason(name_of(&alert->subject))});
-	if (alert->is_raised)
+	if (is_raised(alert))
 		persist(ctx, alert);
 	else
 		alert->since_s = 0;
@@ -622,7 +674,8 @@ static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind ki
 
 static void on_local_copy(struct alert *alert, struct context *ctx)
 {
-	alert->has_local_copy = true;
+	if (!is_raised(alert))
+		alert->audience = AUDIENCE_POSTMASTER;
 	alert->sent_s = now_s(ctx);
 	persist(ctx, alert);
 }

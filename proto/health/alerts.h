@@ -41,26 +41,50 @@ enum {
 	ALERT_REMINDER_S = 86400,
 };
 
+/*
+ * The life cycle of an alert has two independent parts: what we know about its problem, and who has been
+ * told. A new alert is CONDITION_FAILING and AUDIENCE_NOBODY. Each alerts_run() then sets the condition from
+ * the findings, and the audience grows as messages go out:
+ *
+ *   condition  audience            what happens next
+ *   FAILING    NOBODY, POSTMASTER  an alert after ALERT_DELAY_S, retried until the operator has it
+ *   FAILING    OPERATOR            reminders, if it is critical
+ *   HIDDEN     any                 nothing
+ *   ABSENT     NOBODY              the delay is paused; deleted silently if it stays absent
+ *   ABSENT     any other           if it stays absent, that audience gets a recovery notice; then deleted
+ *
+ * The audience returns to NOBODY if the problem gets worse, or reappears after ALERT_HIDDEN_MS.
+ */
+enum alert_condition {
+	CONDITION_ABSENT,  /* not among the findings; also the condition of a restored alert */
+	CONDITION_FAILING, /* among the findings */
+	CONDITION_HIDDEN,  /* not among the findings, but there is no evidence of recovery either */
+};
+
+enum alert_audience {
+	AUDIENCE_NOBODY,
+	AUDIENCE_POSTMASTER, /* sending failed, so only the local postmaster has a copy */
+	AUDIENCE_OPERATOR,   /* it reached `alert_to` or `alert_command` */
+};
+
 struct alert {
 	/* The subject as text. The first word is the domain for an outage, and otherwise the cause. */
 	char id[sizeof(struct alert_subject)];
 	struct alert_subject subject;
-	uint64_t since_s;    /* when it started failing, moved forward by any pauses (Unix time) */
-	uint64_t sent_s;     /* when it was last reported (Unix time) */
-	bool is_raised;      /* the operator has been alerted */
-	bool has_local_copy; /* sending failed, so the postmaster got a copy */
+	enum alert_audience audience;
+	uint64_t since_s; /* when it started failing, plus any pauses (Unix time); 0 once it has ended */
+	uint64_t sent_s;  /* when it was last reported (Unix time) */
 
 	/* Not persisted */
 	enum finding_code code; /* FINDING_NONE if this version does not know the cause */
-	bool is_failing;        /* the subject was failing in the latest alerts_run() */
-	bool is_hidden;         /* not seen failing, but no evidence of recovery either */
-	int64_t hidden_ms;      /* if `is_hidden`: since when (monotonic) */
-	int64_t failing_ms;     /* when last seen failing (monotonic); 0 if not since startup */
-	uint64_t paused_s;      /* since when it is neither failing nor hidden (Unix time), or 0 */
-	bool has_relapsed;      /* it has failed again after such a pause */
+	enum alert_condition condition;
+	int64_t failing_ms;     /* when it was last FAILING (monotonic); 0 if not since startup */
+	int64_t hidden_ms;      /* since when it has been HIDDEN (monotonic) */
+	uint64_t paused_s;      /* since when it has been ABSENT (Unix time), or 0 */
+	unsigned reveals;       /* how often it has gone from HIDDEN back to FAILING */
+	bool has_relapsed;      /* it has gone from ABSENT back to FAILING */
 	int64_t worse_ms;       /* since when it exceeds the reported `extent` (monotonic), or 0 */
 	int64_t quiet_until_ms; /* no alert before this time (monotonic) */
-	unsigned reveals;       /* how often it has reappeared after being hidden */
 	bool is_in_request;     /* included in the running JOB_ALERT */
 };
 

@@ -437,7 +437,7 @@ static bool is_alert_raised(enum node_index node, enum finding_code code)
 
 	for (unsigned i = 0; i < alerts->count; i++) {
 		if (alerts->list[i].code == code && !alerts->list[i].subject.is_outage)
-			return alerts->list[i].is_raised;
+			return alerts->list[i].audience == AUDIENCE_OPERATOR;
 	}
 	return false;
 }
