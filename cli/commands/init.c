@@ -30,6 +30,7 @@
 #include "proto/util/assert.h"
 #include "store/file.h"
 #include "store/identity.h"
+#include "store/lines.h"
 
 #define DEFAULT_NET "mesh"
 #define UNFINISHED_FILE ".unfinished-init" /* contains the type of VPN to create, if any */
@@ -424,24 +425,28 @@ struct setting_line {
 	char value[VALUE_SIZE];
 };
 
-/* Reads the next setting from meshd.conf text, which may be NULL, and advances. Returns false at the end. */
-static bool next_setting(const char **text, struct setting_line *line)
+/* Iterates over meshd.conf text, which may be NULL. */
+static struct lines settings_in(const char *text)
 {
-	while (*text != NULL && **text != '\0') {
-		const char *name = *text + strspn(*text, " \t\r\n");
-		size_t name_length = strcspn(name, " \t\r\n#");
-		const char *value = name + name_length + strspn(name + name_length, " \t");
-		size_t value_length = strcspn(value, "\r\n#");
+	return lines_of(text_bytes(text != NULL ? text : ""));
+}
 
-		while (value_length > 0 && strchr(" \t", value[value_length - 1]) != NULL)
-			value_length--;
-		snprintf(line->name, sizeof line->name, "%.*s", (int)name_length, name);
-		snprintf(line->value, sizeof line->value, "%.*s", (int)value_length, value);
-		*text = value + strcspn(value, "\n");
-		if (name_length > 0)
-			return true;
+/* Reads the next line in the form of an option, with one space between values. Returns false at the end. */
+static bool next_setting(struct lines *lines, struct setting_line *out)
+{
+	struct line line;
+
+	if (!lines_next(lines, &line))
+		return false;
+	snprintf(out->name, sizeof out->name, "%.*s", (int)line.fields[0].length, line.fields[0].data);
+	out->value[0] = '\0';
+	for (unsigned i = 1; i < line.count; i++) {
+		size_t used = strlen(out->value);
+
+		snprintf(out->value + used, sizeof out->value - used, "%s%.*s", i > 1 ? " " : "",
+		        (int)line.fields[i].length, line.fields[i].data);
 	}
-	return false;
+	return true;
 }
 
 /* Tests whether meshd.conf text has this setting with this value, or with any if `value` is NULL. */
@@ -449,7 +454,7 @@ static bool has_setting(const char *text, const char *name, const char *value)
 {
 	struct setting_line line;
 
-	while (next_setting(&text, &line)) {
+	for (struct lines rest = settings_in(text); next_setting(&rest, &line);) {
 		if (strcmp(line.name, name) == 0 && (value == NULL || strcmp(line.value, value) == 0))
 			return true;
 	}
@@ -478,7 +483,7 @@ static enum exit_status add_earlier_answers(const struct cli *cli, struct answer
 
 	MEMORY(extra != NULL);
 	fputs(given.extra_lines, extra);
-	for (const char *rest = conf; status == EXIT_OK && next_setting(&rest, &line);) {
+	for (struct lines rest = settings_in(conf); status == EXIT_OK && next_setting(&rest, &line);) {
 		bool is_managed_vpn = strcmp(line.name, "vpn_address") == 0 && vpn != NULL && vpn[0] != '\0';
 
 		if (!is_answered(&given, line.name))
@@ -889,7 +894,7 @@ static enum exit_status require_same_settings(const struct cli *cli, const struc
 	struct setting_line line;
 	enum exit_status status = EXIT_OK;
 
-	for (const char *rest = wanted; status == EXIT_OK && next_setting(&rest, &line);) {
+	for (struct lines rest = settings_in(wanted); status == EXIT_OK && next_setting(&rest, &line);) {
 		if (!has_setting(conf, line.name, line.value))
 			status = fail_late_option("meshctl config set --help", line.name);
 	}
