@@ -4,10 +4,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
-
-/* Returns true if `word` is "--NAME" or "--NAME=VALUE" for an option of init that takes a value. */
-bool init_has_option(const char *word);
+#include "cli/commands/init_answers.h"
 
 /* Returns true if `init` has written this network's files, but has not finished. */
 bool init_was_interrupted(const struct cli *cli);
@@ -23,9 +20,6 @@ bool init_is_needed(const struct cli *cli);
  * command that created the member is repeated.
  */
 enum exit_status init_check_member(const struct cli *cli);
-
-/* Shows what will be done with the settings in `config`. Returns true to go ahead. */
-typedef bool approve_fn(const struct cli *cli, const struct config *config);
 
 /*
  * Creates and starts a member that is about to become a relay, using cli->init_options, and selects its
