@@ -11,7 +11,7 @@
 #include "proto/relay/key_rollover.h"
 #include "store/record_json.h"
 
-enum { TXT_TIMEOUT_MS = 15000, TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
+enum { TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 
 struct key_route {
 	char domain[DOMAIN_LENGTH_MAX + 1];
@@ -28,7 +28,6 @@ struct key_obstacle {
 
 /* Request and result fields for all tools. Each tool's schemas select the ones it uses. */
 struct call {
-	char domain[DOMAIN_LENGTH_MAX + 1];
 	struct address address;
 	uint16_t port;
 	struct domain_list domains, pool_hosts;
@@ -37,9 +36,8 @@ struct call {
 	uint8_t pin[PIN_SIZE], next_pin[PIN_SIZE];
 	uint32_t key_age_s, published_s;
 
-	char **records;
 	struct key_obstacle *obstacles;
-	unsigned record_count, obstacle_count;
+	unsigned obstacle_count;
 	struct rollover rollover;
 	struct reason refusal;
 	struct address unvalidating;
@@ -57,36 +55,6 @@ static int fail(const char *message)
 {
 	fprintf(stderr, "%s\n", message);
 	return EXIT_FAILURE;
-}
-
-/* --- txt-lookup --- */
-
-static const struct field text_fields[] = {{.type = FIELD_TEXT, .max = UINT16_MAX, .is_free_text = true}};
-static const struct schema text_schema = {SCHEMA(char *, text_fields)};
-
-static const struct field txt_request[] = {DOMAIN_FIELD(struct call, domain)};
-static const struct field txt_result[] = {
-        LIST_FIELD(struct call, records, record_count, UINT_MAX, &text_schema),
-};
-
-static int txt_lookup(const struct worker *worker, struct call *call)
-{
-	struct dns_client client;
-	ldns_pkt *response;
-
-	dns_client_init(&client, worker->config, TXT_TIMEOUT_MS);
-	response = dns_query_public(&client, call->domain, LDNS_RR_TYPE_TXT);
-	if (response == NULL)
-		return fail(reason_as_text(client.error).text);
-	for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(response)); i++) {
-		const ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(response), i);
-
-		if (dns_record_is(record, NULL, LDNS_RR_TYPE_TXT))
-			*(char **)array_add(&call->records, &call->record_count, sizeof(char *)) =
-			        dns_record_text(record);
-	}
-	ldns_pkt_free(response);
-	return EXIT_SUCCESS;
 }
 
 /* --- mx-key-check --- */
@@ -311,7 +279,6 @@ static int get_helo_name(const struct worker *worker, struct call *call)
 
 static const struct script_tool tools[] = {
         {"helo-name", get_helo_name, {.size = sizeof(struct call)}, {SCHEMA(struct call, helo_result)}},
-        {"txt-lookup", txt_lookup, {SCHEMA(struct call, txt_request)}, {SCHEMA(struct call, txt_result)}},
         {"dnssec-check", dnssec_check, {.size = sizeof(struct call)}, {SCHEMA(struct call, dnssec_result)}},
         {"mx-key-check", mx_key_check, {SCHEMA(struct call, mx_key_request)},
                 {SCHEMA(struct call, mx_key_result)}},

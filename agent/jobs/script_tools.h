@@ -4,7 +4,6 @@
  * starts them, so their schemas are not in proto/jobs.c.
  *
  *   helo-name     {} -> {helo_name}: see helo_name_get().
- *   txt-lookup    {domain} -> {records}: the text of each TXT record, as printable ASCII.
  *   dnssec-check  {} -> {unvalidating}: see dns_test_validation().
  *   mx-key-check  {routes, pool_hosts, pin, next_pin, key_age_s, published_s} -> {rollover, obstacles}:
  *                 whether the relay may switch to its next key (key_rollover.h), and which names prevent it.

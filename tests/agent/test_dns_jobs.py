@@ -336,16 +336,20 @@ def test_resolv_conf_may_have_any_option_and_a_link_local_resolver(net, job):
     sandbox.run("ip", "address", "add", "fe80::53/64", "dev", "lan", "nodad")
     net.serve("fe80::53", socket.if_nametoindex("lan"))
     sandbox.write("/etc/resolv.conf", "nameserver fe80::53%lan\noptions edns0 trust-ad\nsearch .\nnew word\n")
-    job("txt-lookup", domain=DOMAIN)
-    assert net.queries[-1] == ("fe80::53", "udp", f"{DOMAIN}. TXT")
+    job("mx-here", domains=[DOMAIN])
+    assert ("fe80::53", "udp", f"{DOMAIN}. MX") in net.queries
 
 
 def test_resolv_conf_may_have_comments_and_lines_without_an_address(net, job):
     configure(resolvers=None)
     skipped = f"#nameserver {CLOSED}\nnameservers {CLOSED}\nnameserver\nnameserver localhost\n\n" * 3
     sandbox.write("/etc/resolv.conf", f"{skipped}nameserver\t {RESOLVER} # and no line feed")
-    job("txt-lookup", domain=DOMAIN)
-    assert net.queries[-1] == (RESOLVER, "udp", f"{DOMAIN}. TXT")
+    job("mx-here", domains=[DOMAIN])
+    assert (RESOLVER, "udp", f"{DOMAIN}. MX") in net.queries
+
+
+def mx_here(job, domain):
+    return records_of(job("mx-here", domains=[domain])["answers"][0])
 
 
 def _with_authority(response, is_tcp):
@@ -354,17 +358,13 @@ def _with_authority(response, is_tcp):
 
 def test_bypasses_resolver_answers_from_hosts_file(net, job):
     configure(f"public_address {UNROUTED}")
-    host(
-        net, {ONE: f'{MX}\n@ TXT "v=spf1 -all"\nmail A {UNROUTED}\nwww CNAME to\nto CNAME @\nloop CNAME loop'}
-    )
-    net.cache = [Zone(DOMAIN, "@ A 127.0.1.1\nmail A 127.0.1.1\nlan TXT inside\nloop TXT inside")]
-    assert job("txt-lookup", domain=DOMAIN) == {"records": []}, "cached answers should be trusted"
+    host(net, {ONE: f"{MX}\nmail A {UNROUTED}\nwww CNAME to\nto CNAME @\nloop CNAME loop"})
+    inside = "".join(f"{name} MX 5 {MEMBER_NAME}.\n" for name in ("lan", "loop"))
+    net.cache = [Zone(DOMAIN, f"{inside}@ A 127.0.1.1\nmail A 127.0.1.1")]
+    assert mx_here(job, DOMAIN) == [], "cached answers should be trusted"
     net.tamper[RESOLVER] = _with_authority
-    answers = job("mx-here", domains=[DOMAIN, f"www.{DOMAIN}"])["answers"]
-    assert list(map(records_of, answers)) == [MX_RECORDS, MX_RECORDS]
-    assert job("txt-lookup", domain=DOMAIN) == {"records": ["v=spf1 -all"]}
-    for name in ("lan", "loop"):
-        assert job("txt-lookup", domain=f"{name}.{DOMAIN}") == {"records": ["inside"]}
+    assert mx_here(job, DOMAIN) == mx_here(job, f"www.{DOMAIN}") == MX_RECORDS
+    assert mx_here(job, f"lan.{DOMAIN}") == mx_here(job, f"loop.{DOMAIN}") == [(5, MEMBER_NAME)]
 
 
 @pytest.mark.parametrize(
@@ -403,8 +403,8 @@ def test_uses_first_responding_system_resolver(net, job, look_up):
     sandbox.write("/etc/resolv.conf", f"nameserver {CLOSED}\n" * 3 + f"nameserver {RESOLVER}\n")
     assert job("mx-lookup", domains=[DOMAIN]) == failure("no-system-resolver")
     sandbox.write("/etc/resolv.conf", "")
-    job("txt-lookup", domain=DOMAIN)
-    assert net.queries[-1] == ("127.0.0.1", "udp", f"{DOMAIN}. TXT")
+    job("mx-here", domains=[DOMAIN])
+    assert ("127.0.0.1", "udp", f"{DOMAIN}. MX") in net.queries
 
 
 def test_skips_forged_datagrams_and_retries_truncated_over_tcp(net, job):
@@ -415,9 +415,9 @@ def test_skips_forged_datagrams_and_retries_truncated_over_tcp(net, job):
             response.answer, response.flags = [], response.flags | dns.flags.TC
         return [response] if is_tcp else [b"junk", forged, response]
 
-    host(net, {ONE: 'a CNAME b\nb TXT "v=spf1 " "~all\\010"'})
+    host(net, {ONE: f"a CNAME b\nb MX 5 {MEMBER_NAME}."})
     net.tamper[RESOLVER] = tamper
-    assert job("txt-lookup", domain=f"a.{DOMAIN}") == {"records": ["v=spf1 ~all?"]}
+    assert mx_here(job, f"a.{DOMAIN}") == [(5, MEMBER_NAME)]
 
 
 def test_lost_datagram_is_sent_again(net, job):

@@ -167,7 +167,7 @@ def test_key_waits_only_for_names_that_may_pin_it(net, rollover):
 
 
 def test_tools_reject_malformed_requests(job):
-    assert job("mx-key-check", pin=PIN) == job("txt-lookup", domain="a b") == "malformed request\n"
+    assert job("mx-key-check", pin=PIN) == job("smtp-check", address="a b") == "malformed request\n"
 
 
 # --- DNSSEC ---

@@ -86,6 +86,10 @@ def test_invalid_term_is_named_and_not_copied(look_up, term):
     assert not found["senders"][0].get("is_listed") and found["wanted"] == found["unchanged"] == ""
 
 
+def test_control_character_is_not_copied(look_up):
+    assert look_up("v=spf1 ~all\\010")["error"] == "invalid term: ~all?"
+
+
 @pytest.mark.parametrize("lookups, term", [(9, f"include:yes.{DOMAIN}"), (10, f"ip4:{EXIT}")])
 def test_include_must_fit_within_ten_lookups(look_up, lookups, term):
     terms = " ".join(f"mx:{number}.{DOMAIN}" for number in range(lookups))

@@ -70,11 +70,16 @@ static void fuzz_soa_serial(struct bytes input)
 	run_job(input, job_soa_serial, JOB_SOA_SERIAL, "{\"zone\": \"pool.test\"}");
 }
 
+static void fuzz_spf_lookup(struct bytes input)
+{
+	run_job(input, job_spf_lookup, JOB_SPF_LOOKUP,
+	        "{\"domain\": \"luz.test\", \"senders\": [{\"address\": \"198.51.100.1\"}]}");
+}
+
 static void fuzz_dns_tools(struct bytes input)
 {
 	const struct servers servers = {.dns_responses = input};
 
-	network_run_tool(&servers, "txt-lookup", "{\"domain\": \"luz.test\"}");
 	network_run_tool(&servers, "mx-key-check",
 	        "{\"routes\": [], \"pool_hosts\": [\"luz.test\"], \"key_age_s\": 0, \"published_s\": 0, "
 	        "\"pin\": \"cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd\", "
@@ -215,7 +220,8 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'h', fuzz_host_lookup},  /* addresses */
         {'u', fuzz_mx_here},      /* MX and addresses, from the resolver */
         {'s', fuzz_soa_serial},   /* SOA */
-        {'t', fuzz_dns_tools},    /* TXT and TLSA, for root's scripts */
+        {'f', fuzz_spf_lookup},   /* TXT, and the SPF terms in it */
+        {'t', fuzz_dns_tools},    /* TLSA, for root's scripts */
         {'y', fuzz_sts_policy},   /* an MTA-STS policy */
         {'x', fuzz_xfr_query},    /* a query to the hidden primary, in wire format */
         {'R', fuzz_reply},        /* one reply, as all our clients read it */
