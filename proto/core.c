@@ -65,6 +65,7 @@ void core_destroy(struct core *core)
 	dnssec_monitor_fini(&core->dnssec);
 	dane_monitor_fini(&core->dane);
 	domain_auditor_fini(&core->auditor);
+	domain_histories_fini(&core->histories);
 	zone_publisher_fini(&core->zone);
 	path_checks_fini(&core->path_checks);
 	warnings_fini(&core->warnings);
@@ -97,6 +98,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		former_friends_restore(&core->former_friends, value);
 	} else if (has_prefix(name, PERSIST_PUBLISHED_PIN)) {
 		published_pins_restore(&core->published_pins, value);
+	} else if (has_prefix(name, PERSIST_DOMAIN_HISTORY)) {
+		domain_histories_restore(&core->histories, value);
 	} else if (has_prefix(name, PERSIST_FRIEND_REMOVAL)) {
 		friend_removals_restore(&core->peers.friend_removals, value);
 	} else if (has_prefix(name, PERSIST_ALERT_DESTINATION)) {
@@ -156,6 +159,7 @@ void core_settings(struct core *core, struct timestamp now, const struct setting
 	task_restart(&core->ctx, JOB_HOST_LOOKUP, NO_SUBJECT);
 	mta_monitor_apply_settings(&core->mta, copy);
 	queue_monitor_watch_local_domains(&core->home_queue, copy);
+	domain_histories_prune(&core->histories, &core->ctx);
 	core_run_all(core);
 }
 
@@ -313,6 +317,11 @@ void core_check_dnssec(struct core *core, struct timestamp now)
 	core->ctx.now = now;
 	tasks_trigger(&core->ctx, ON_DNSSEC_CHECK);
 	core_run_all(core);
+}
+
+bool core_confirm_move(struct core *core, const char *domain, const char *hosts)
+{
+	return domain_history_confirm_move(&core->histories, &core->ctx, domain, hosts);
 }
 
 void core_refresh_health(struct core *core, struct timestamp now)

@@ -84,6 +84,12 @@ uint32_t core_query_queues(struct core *core, struct timestamp now, const char *
 /* Starts only the lookups of the pools' name servers, DS records and signatures. */
 void core_check_dnssec(struct core *core, struct timestamp now);
 
+/*
+ * Records that all mailboxes for `domain` are here, and that the operator gives up the MX `hosts`, which are
+ * separated by spaces. This affects only the DNS advice. Returns false if the arguments are invalid.
+ */
+bool core_confirm_move(struct core *core, const char *domain, const char *hosts);
+
 /* Recomputes the diagnoses and warnings from the current state, before they are shown. Starts no probe. */
 void core_refresh_health(struct core *core, struct timestamp now);
 

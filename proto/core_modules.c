@@ -411,6 +411,7 @@ struct health_inputs core_health_inputs(const struct core *core)
 	        .dnssec = &core->dnssec,
 	        .dane = &core->dane,
 	        .published_pins = &core->published_pins,
+	        .histories = &core->histories,
 	        .auditor = &core->auditor,
 	        .unclaimed = &core->unclaimed,
 	        .zone = &core->zone,

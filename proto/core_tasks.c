@@ -304,8 +304,10 @@ static bool prepare_spf(struct core *core, struct bytes subject, struct job_requ
 
 static bool finish_spf(struct core *core, const struct observation *seen, const struct job_result *result)
 {
-	(void)core;
-	return seen->failures == 0 && result->spf.wanted[0] == '\0';
+	if (seen->failures > 0)
+		return false;
+	domain_history_on_spf(&core->histories, &core->ctx, subject_text(seen->subject), &result->spf);
+	return result->spf.wanted[0] == '\0';
 }
 
 static bool prepare_quarantine_notice(struct core *core, struct bytes subject, struct job_request *request)
@@ -351,10 +353,12 @@ static bool prepare_audit(struct core *core, struct bytes subject, struct job_re
 
 static bool finish_audit(struct core *core, const struct observation *seen, const struct job_result *result)
 {
-	bool has_answer =
-	        domain_auditor_on_result(&core->auditor, &core->ctx, subject_text(seen->subject), result);
+	const char *domain = subject_text(seen->subject);
+	bool has_answer = domain_auditor_on_result(&core->auditor, &core->ctx, domain, result);
 
 	published_pins_update(&core->published_pins, &core->ctx, &core->members, &core->auditor);
+	domain_history_on_audit(&core->histories, &core->ctx, domain_auditor_get(&core->auditor, domain),
+	        mx_monitor_get(&core->mx_monitor, domain));
 	return has_answer;
 }
 

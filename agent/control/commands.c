@@ -20,6 +20,7 @@ struct call {
 	const struct command *command;
 	const char *arguments[ARGUMENTS_MAX];
 	struct timestamp now;
+	bool is_from_root;
 };
 
 /* Builds a success response, stealing the reference to `result`. */
@@ -86,6 +87,16 @@ static json_t *run_dns(struct agent *agent, const struct call *call)
 	}
 	return success(
 	        json_add_dns_records(json_pack("{s:b}", "is_pending", is_pending), agent->core, &options));
+}
+
+/* Other users must not be able to change the advice that root follows. */
+static json_t *run_confirm_move(struct agent *agent, const struct call *call)
+{
+	if (!call->is_from_root)
+		return failure("not_root");
+	if (!core_confirm_move(agent->core, call->arguments[0], call->arguments[1]))
+		return failure("bad_arguments");
+	return success(json_object());
 }
 
 static json_t *run_dnssec(struct agent *agent, const struct call *call)
@@ -220,6 +231,7 @@ static const struct command {
         {"why", 1, 1, run_why},
         {"check", 0, 0, run_check},
         {"dns", 1, 1 + EXITS_MAX, run_dns},
+        {"confirm-move", 2, 2, run_confirm_move},
         {"dnssec", 0, 0, run_dnssec},
         {"check-dnssec", 0, 0, run_check_dnssec},
         {"members", 0, 0, run_members},
@@ -260,11 +272,12 @@ static const char *parse_request(const json_t *request, struct call *call)
 	return NULL;
 }
 
-json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request)
+json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request, bool is_from_root)
 {
 	struct call call;
 	const char *error = parse_request(request, &call);
 
 	call.now = now;
+	call.is_from_root = is_from_root;
 	return error != NULL ? failure(error) : call.command->run(agent, &call);
 }

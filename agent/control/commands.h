@@ -5,10 +5,11 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdbool.h>
 
 #include "proto/util/clock.h"
 
 struct agent;
 
 /* Executes `request`: any JSON value, or NULL. Returns a new {"result": ...} or {"error": ...}. */
-json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request);
+json_t *control_execute(struct agent *agent, struct timestamp now, const json_t *request, bool is_from_root);

@@ -34,6 +34,10 @@ static json_t *record_object(const struct core *core, const struct dns_record *r
 	set_text(object, "purpose", purpose_names[record->purpose]);
 	if (record->note != NULL)
 		set_text(object, "note", record->note);
+	if (record->is_other_server)
+		set_flag(object, "is_other_server", true);
+	if (record->wait_s > 0)
+		set(object, "wait_s", json_integer(record->wait_s));
 	if (record->reason != NULL)
 		set_reason(object, record->reason);
 	if (record->member != NULL)

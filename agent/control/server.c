@@ -87,7 +87,7 @@ static void respond(struct client *client, size_t length)
 {
 	static char newline[] = "\n";
 	json_t *request = json_loadb(client->input, length, JSON_REJECT_DUPLICATES, NULL);
-	json_t *response = control_execute(client->control->agent, agent_now(), request);
+	json_t *response = control_execute(client->control->agent, agent_now(), request, client->user == 0);
 	uv_buf_t buffers[2];
 
 	client->response = json_dumps(response, JSON_COMPACT);

@@ -64,6 +64,14 @@ static enum sts_mode parse_mode(const char *word)
 	return STS_MODE_UNKNOWN;
 }
 
+static uint32_t parse_max_age(const char *word)
+{
+	enum { MAX_AGE_MAX_S = 31557600 }; /* RFC 8461 3.2 */
+	unsigned long seconds = strtoul(word, NULL, 10);
+
+	return seconds < MAX_AGE_MAX_S ? (uint32_t)seconds : MAX_AGE_MAX_S;
+}
+
 void tls_audit_read_policy(struct tls_audit *tls, char *text)
 {
 	enum sts_mode mode = STS_MODE_UNKNOWN;
@@ -83,6 +91,8 @@ void tls_audit_read_policy(struct tls_audit *tls, char *text)
 			has_version |= strcmp(value, "stsv1") == 0;
 		else if (strcmp(key, "mode") == 0 && mode == STS_MODE_UNKNOWN)
 			mode = parse_mode(value);
+		else if (strcmp(key, "max_age") == 0 && tls->max_age_s == 0)
+			tls->max_age_s = parse_max_age(value);
 		else if (strcmp(key, "mx") == 0)
 			is_complete &= add_pattern(tls, value);
 	}

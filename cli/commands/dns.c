@@ -4,11 +4,14 @@
  */
 #include "cli/commands/dns.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/commands/query.h"
 #include "cli/render/dns.h"
+#include "proto/util/alloc.h"
 
 enum {
 	POLL_MS = 400,
@@ -62,60 +65,79 @@ static enum exit_status fetch_records(const struct cli *cli, const struct reques
 	return status;
 }
 
-static bool ask_to_move(const char *domain)
+/* Has meshd remember that the operator gives up the MX hosts that `view` shows for `domain`. */
+static enum exit_status confirm_move(const struct cli *cli, const json_t *view, const char *domain)
 {
-	print_wrapped_with(stdout, 0,
-	        _("Mail for %s might currently go to another server. Once it uses your relays, mail for "
-	          "mailboxes that exist only there will bounce, and any filtering service will be bypassed."),
-	        domain);
+	char *hosts = dns_other_servers_new(view, domain, " ");
+	char *arguments[] = {unconst(domain), hosts};
+	json_t *response;
+	enum exit_status status =
+	        query_fetch(cli, "confirm-move", ARRAY_COUNT(arguments), arguments, &response);
+
+	if (status == EXIT_OK)
+		json_decref(response);
+	free(hosts);
+	return status;
+}
+
+static bool ask_to_move(const json_t *view, const char *domain)
+{
+	print_about_other_servers(stdout, view, domain,
+	        _("Mail for {domain} might currently go to another server ({hosts}). Once it uses your "
+	          "relays, "
+	          "mail for mailboxes that exist only there will bounce, and any filtering service will be "
+	          "bypassed."));
 	return ask_yes_or_no(_("Are all its mailboxes here, and should its mail come here?")) == REPLY_YES;
 }
 
-/* Returns a new object whose keys are the domains that the operator wants to move. */
-static json_t *moving_domains_new(const struct request *request, const json_t *view)
+/* Replaces the records in `view` for `domain`, which may be "all", with those that meshd lists now. */
+static enum exit_status replace_records(
+        const struct cli *cli, const struct request *request, json_t *view, const char *domain)
 {
-	json_t *domains = json_object(), *record;
+	bool is_all = strcmp(domain, "all") == 0;
+	json_t *latest, *records, *record;
+	enum exit_status status = query_records(cli, request, request->moving[0] != '\0', &latest);
+	size_t i;
+
+	if (status != EXIT_OK)
+		return status;
+	records = json_array();
+	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
+		if (!is_all && !field_equals(record, "zone", domain))
+			json_array_append(records, record);
+	}
+	json_array_foreach(json_object_get(latest, "dns_records"), i, record) {
+		if (is_all || field_equals(record, "zone", domain))
+			json_array_append(records, record);
+	}
+	json_object_set_new(view, "dns_records", records);
+	json_decref(latest);
+	return EXIT_OK;
+}
+
+/* Asks about each domain that awaits an answer, and updates `view`. */
+static enum exit_status ask_about_moves(const struct cli *cli, const struct request *request, json_t *view)
+{
+	enum exit_status status = EXIT_OK;
+	json_t *record;
 	size_t i;
 
 	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
 		const char *domain = field_word(record, "zone");
 
-		if (strcmp(request->moving, "all") == 0 || strcmp(request->moving, domain) == 0 ||
-		        (request->may_ask && field_equals(record, "note", "ask") && ask_to_move(domain)))
-			json_object_set_new(domains, domain, json_true());
+		if (status == EXIT_OK && field_equals(record, "note", "ask") && ask_to_move(view, domain))
+			status = confirm_move(cli, view, domain);
 	}
-	return domains;
+	return status == EXIT_OK ? replace_records(cli, request, view, "all") : status;
 }
 
-/* Appends the records in `view` that do, or do not, belong to one of `domains`. */
-static void select_records(json_t *records, const json_t *view, const json_t *domains, bool belongs)
+/* Updates `view` for --move. It is only a preview unless root names a domain. */
+static enum exit_status apply_move(const struct cli *cli, const struct request *request, json_t *view)
 {
-	json_t *record;
-	size_t i;
+	bool is_preview = geteuid() != 0 || strcmp(request->moving, "all") == 0;
+	enum exit_status status = is_preview ? EXIT_OK : confirm_move(cli, view, request->moving);
 
-	json_array_foreach(json_object_get(view, "dns_records"), i, record) {
-		if (field_flag(domains, field_word(record, "zone")) == belongs)
-			json_array_append(records, record);
-	}
-}
-
-/* Replaces the records in `view` for each domain that the operator wants to move. */
-static enum exit_status apply_moves(const struct cli *cli, const struct request *request, json_t *view)
-{
-	json_t *domains = moving_domains_new(request, view), *moved = NULL;
-	bool has_moves = json_object_size(domains) > 0;
-	enum exit_status status = has_moves ? query_records(cli, request, true, &moved) : EXIT_OK;
-
-	if (has_moves && status == EXIT_OK) {
-		json_t *records = json_array();
-
-		select_records(records, view, domains, false);
-		select_records(records, moved, domains, true);
-		json_object_set_new(view, "dns_records", records);
-		json_decref(moved);
-	}
-	json_decref(domains);
-	return status;
+	return status == EXIT_OK ? replace_records(cli, request, view, request->moving) : status;
 }
 
 static enum exit_status show(const struct cli *cli, const struct request *request, render_fn *render)
@@ -125,7 +147,10 @@ static enum exit_status show(const struct cli *cli, const struct request *reques
 
 	if (status != EXIT_OK)
 		return status;
-	status = apply_moves(cli, request, view);
+	if (request->may_ask)
+		status = ask_about_moves(cli, request, view);
+	else if (request->moving[0] != '\0')
+		status = apply_move(cli, request, view);
 	if (status != EXIT_OK) {
 		json_decref(view);
 		return status;
@@ -142,7 +167,9 @@ static enum exit_status show(const struct cli *cli, const struct request *reques
 
 enum exit_status dns_print_table(const struct cli *cli)
 {
-	return show(cli, &(struct request){.may_ask = cli_is_interactive(cli), .moving = ""}, render_dns);
+	bool may_ask = cli_is_interactive(cli) && geteuid() == 0;
+
+	return show(cli, &(struct request){.may_ask = may_ask, .moving = ""}, render_dns);
 }
 
 /* Checks that `typed` names a friend. A domain is a natural guess at this argument, so explain that. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/i18n.h"
+#include "cli/render/dns.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
@@ -184,6 +185,20 @@ void print_next_step(FILE *out, const json_t *view)
 		finding_print(out, view, cause, 0);
 }
 
+static void print_dns_steps(FILE *out, const json_t *view)
+{
+	const json_t *domain;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "domains"), i, domain) {
+		print_about_other_servers(out, view, field_word(domain, "domain"),
+		        _("Still missing: removing the old MX for {domain} ({hosts}), which gets any mail "
+		          "that your relays defer. Unless it is this server or a backup MX that you want to "
+		          "keep, run:\n"
+		          "  meshctl dns"));
+	}
+}
+
 void print_optional_steps(FILE *out, const json_t *view)
 {
 	const char *command = NULL;
@@ -197,6 +212,7 @@ void print_optional_steps(FILE *out, const json_t *view)
 	}
 	if (command != NULL)
 		fprintf(out, ". %s\n  %s\n", _("Next, run:"), _(command));
+	print_dns_steps(out, view);
 	if (field_flag(field_object(view, "still_missing"), "secondary_dns")) {
 		fputc('\n', out);
 		print_wrapped(out, 0,

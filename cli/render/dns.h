@@ -31,6 +31,15 @@ json_t *dns_tables_new(const json_t *view);
 /* Returns true if the MX record for `domain` waits for the operator to ask for a move. */
 bool dns_awaits_answer(const json_t *view, const char *domain);
 
+/*
+ * Returns the MX hosts of `domain` that may be other servers, joined by `separator`, or "". An implicit MX
+ * that awaits an answer is listed as `domain`. The caller frees the result.
+ */
+char *dns_other_servers_new(const json_t *view, const char *domain, const char *separator);
+
+/* Prints a blank line and `template`, with {domain} and those {hosts}. Prints nothing if there are none. */
+void print_about_other_servers(FILE *out, const json_t *view, const char *domain, const char *template);
+
 /* These print `meshctl dns` and `meshctl dns --zone`. */
 void render_dns(FILE *out, const json_t *view);
 void render_dns_zone(FILE *out, const json_t *view);

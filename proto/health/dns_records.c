@@ -81,9 +81,12 @@ static void add_mx(struct builder *builder, const struct mx_step *step)
 {
 	const char *host = step->record.host;
 	char value[sizeof "65535 ." + TEXT_SIZE];
+	struct dns_record *record;
 
 	snprintf(value, sizeof value, "%u %s.", step->record.preference, strcmp(host, ".") != 0 ? host : "");
-	add(builder, (struct verdict){step->state, step->note}, builder->zone, "MX", value);
+	record = add(builder, (struct verdict){step->state, step->note}, builder->zone, "MX", value);
+	record->is_other_server = step->is_other_server;
+	record->wait_s = step->wait_s;
 }
 
 /* `pin` is NULL if we do not know the value. */
@@ -344,18 +347,19 @@ static const char *suggestion_of(const struct spf_result *found)
 }
 
 /* Adds the lookup's suggestion, with `terms` in front. An invalid record is named, never copied. */
-static void add_suggestion(struct builder *builder, struct verdict verdict, const char *name,
+static struct dns_record *add_suggestion(struct builder *builder, struct verdict verdict, const char *name,
         const struct spf_result *found, const char *terms)
 {
 	const char *rest = suggestion_of(found);
 	char value[2 * SPF_RECORD_MAX + sizeof SPF_VERSION];
+	struct dns_record *record;
 
 	snprintf(value, sizeof value, SPF_VERSION "%s%s", terms, rest + strcspn(rest, " "));
-	if (reason_is_set(&found->error))
-		add(builder, (struct verdict){DNS_STATE_UNTESTED, "invalid_spf"}, name, "TXT", "")->reason =
-		        &found->error;
-	else
-		add(builder, verdict, name, "TXT", value);
+	if (!reason_is_set(&found->error))
+		return add(builder, verdict, name, "TXT", value);
+	record = add(builder, (struct verdict){DNS_STATE_UNTESTED, "invalid_spf"}, name, "TXT", "");
+	record->reason = &found->error;
+	return record;
 }
 
 /* Adds the SPF record for a server that sends its own mail, but that "mx" no longer matches. */
@@ -381,6 +385,18 @@ static void add_direct_spf(struct builder *builder, const struct spf_result *fou
 		        found, needs.terms);
 }
 
+/* Tells an operator who is about to use the named exits how long receivers may still reject them. */
+static void note_cached_spf(const struct builder *builder, struct dns_record *record)
+{
+	const struct domain_history *history = domain_history_get(builder->inputs->histories, builder->zone);
+	int64_t wait_s = cached_policy_wait_s(&history->spf, builder->ctx);
+
+	if (builder->options->exit_count > 0 && record->state == DNS_STATE_OK && wait_s > 0) {
+		record->note = "spf_cached";
+		record->wait_s = wait_s;
+	}
+}
+
 static void add_spf(struct builder *builder, const struct mx_plan *plan)
 {
 	const struct spf_result *found = exit_monitor_spf(builder->ctx, builder->zone);
@@ -395,7 +411,8 @@ static void add_spf(struct builder *builder, const struct mx_plan *plan)
 		add(builder, (struct verdict){DNS_STATE_UNTESTED, "spf_unknown"}, builder->zone, "TXT", "")
 		        ->reason = task_get(builder->ctx, JOB_SPF_LOOKUP, text_bytes(builder->zone))->reason;
 	} else {
-		add_suggestion(builder, judge_spf(builder, found, &needs), builder->zone, found, needs.terms);
+		note_cached_spf(builder, add_suggestion(builder, judge_spf(builder, found, &needs),
+		                                 builder->zone, found, needs.terms));
 	}
 }
 

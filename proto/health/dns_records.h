@@ -33,6 +33,8 @@ struct dns_record {
 	const char *note;            /* a keyword that explains the state, or NULL; static storage */
 	const struct reason *reason; /* why its lookup failed, or NULL; borrowed */
 	const uint8_t *member;       /* key of the relay, exit or publisher concerned, or NULL; borrowed */
+	bool is_other_server;        /* an MX host that is not known to be this server or a relay */
+	int64_t wait_s;              /* until the caches that `note` is about have expired, or 0 */
 };
 
 struct dns_records {

@@ -17,6 +17,7 @@
 #include "proto/ingress/relay_roster.h"
 #include "proto/monitors/dane_monitor.h"
 #include "proto/monitors/domain_auditor.h"
+#include "proto/monitors/domain_history.h"
 #include "proto/monitors/exit_monitor.h"
 #include "proto/monitors/former_friends.h"
 #include "proto/monitors/published_pins.h"
@@ -68,6 +69,7 @@ struct health_inputs {
 	const struct dnssec_monitor *dnssec;
 	const struct dane_monitor *dane;
 	const struct published_pins *published_pins;
+	const struct domain_histories *histories;
 	const struct domain_auditor *auditor;
 	const struct unclaimed_domains *unclaimed;
 	const struct reachability *reachability;

@@ -4,8 +4,8 @@
  *
  * Our relays reject mail for mailboxes that are not on this server, and they bypass any gateway. Ranking them
  * behind a provider doesn't help, because senders try them whenever it defers. No probe can tell where the
- * mailboxes are, so the operator has to say so by asking for a "move". The answer is not stored: the zone
- * records it.
+ * mailboxes are, so the operator has to say so by asking for a "move". The answer covers only the hosts
+ * that were MX at the time (domain_history.h).
  *
  * Pure.
  */
@@ -17,7 +17,10 @@
 struct mx_step {
 	struct mx_record record;
 	enum dns_state state;
-	const char *note; /* as in struct dns_record */
+	/* These are as in struct dns_record. */
+	const char *note;
+	bool is_other_server;
+	int64_t wait_s;
 };
 
 struct mx_plan {
@@ -30,7 +33,7 @@ struct mx_plan {
 	unsigned count;
 };
 
-/* Plans the MX records for a domain that the auditor has an entry for. */
+/* Plans the MX records for a domain that the auditor has an entry for. `is_moving` assumes the answer. */
 struct mx_plan mx_plan_make(const struct context *ctx, const struct health_inputs *inputs,
         const struct path_check *check, bool is_moving);
 

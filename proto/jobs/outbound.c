@@ -52,6 +52,7 @@ static const struct field spf_result_fields[] = {
         FREE_TEXT_FIELD(struct spf_result, unchanged),
         KEYWORD_FIELD(struct spf_result, host, exit_hosts),
         REASON_FIELD(struct spf_result, error),
+        FIELD(FIELD_STRING, struct spf_result, terms, 0, .is_free_text = true, .is_appended = true),
 };
 const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};
 

@@ -62,10 +62,11 @@ struct spf_result {
 	struct spf_sender senders[SPF_SENDERS_MAX]; /* same senders as in the request */
 	unsigned count;
 	bool has_record;
-	bool has_duplicate;  /* there are several records, which makes all of them invalid */
-	bool uses_mx;        /* the record authorizes the domain's own MX hosts */
-	uint32_t ttl_s;      /* TTL of the SPF record */
-	struct reason error; /* what makes the record unusable; if set, there is no suggestion */
+	bool has_duplicate;             /* there are several records, which makes all of them invalid */
+	bool uses_mx;                   /* the record authorizes the domain's own MX hosts */
+	uint32_t ttl_s;                 /* TTL of the SPF record */
+	struct reason error;            /* what makes the record unusable; if set, there is no suggestion */
+	char terms[SPF_RECORD_MAX + 1]; /* as published, without the version */
 	/* The suggested record: with missing senders, and without removable ones. "": no change. */
 	char wanted[SPF_RECORD_MAX + 1];
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */

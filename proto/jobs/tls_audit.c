@@ -59,6 +59,7 @@ const char *const sts_mode_keywords[STS_MODES] = {
 static const struct field audit_fields[] = {
         KEYWORD_FIELD(struct tls_audit, sts_mode, sts_mode_keywords),
         LIST_FIELD(struct tls_audit, hosts, host_count, TLS_HOSTS_MAX, &host_schema),
+        FIELD(FIELD_UINT, struct tls_audit, max_age_s, UINT32_MAX, .is_appended = true),
 };
 const struct schema tls_audit_schema = {SCHEMA(struct tls_audit, audit_fields)};
 

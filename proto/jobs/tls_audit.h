@@ -82,6 +82,7 @@ struct tls_audit {
 	enum sts_mode sts_mode; /* STS_MODE_UNKNOWN if there is no policy, or it is unreadable */
 	struct tls_host *hosts; /* owned */
 	unsigned host_count;
+	uint32_t max_age_s; /* how long senders may cache the policy */
 };
 
 extern const char *const sts_mode_keywords[STS_MODES];

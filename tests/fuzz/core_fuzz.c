@@ -150,7 +150,7 @@ static void apply_effects(struct scenario *scenario)
 /* Runs and frees `request`. The response must be ASCII with no control characters, even escaped. */
 static bool execute(struct scenario *scenario, json_t *request)
 {
-	json_t *response = control_execute(&scenario->agent, scenario->now, request);
+	json_t *response = control_execute(&scenario->agent, scenario->now, request, true);
 	char *text = json_dumps(response, JSON_ENSURE_ASCII);
 	bool has_result = json_object_get(response, "result") != NULL;
 

@@ -67,7 +67,7 @@ static const struct use {
         {"next-step", .reason = ONLY_READS},
         {"codes", .reason = ONLY_READS},
         {"relay-config", .reason = ONLY_READS},
-        {"dns", .reason = ONLY_READS},
+        {"dns", .reason = "changes only the advice on DNS records"},
         {"vpn-monitor", .incident = "remove-friend"},
         {"alert", .reason = ONLY_MAILS},
         {"absence-notice", .reason = ONLY_MAILS},

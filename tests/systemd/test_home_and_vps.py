@@ -31,7 +31,7 @@ STORY = "## Home server and VPS"
 GUIDE = "doc/how-to/replace-vps.md"
 DOMAIN = "luz.example"
 MARTA = f"marta@{DOMAIN}"
-OLD_SPF = '@ TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
+OLD_SPF = '@ 7200 TXT "v=spf1 mx ip4:198.51.100.7 -all"\n'
 OLD_MX = "@ MX 10 mail\nmail A 203.0.113.21\n"
 PROVIDER = """add chain ip router provider { type filter hook forward priority filter; }
 add rule ip router provider tcp dport 25 drop"""
@@ -118,18 +118,28 @@ def test_exchange_key_lines(story):
     story.assert_no_alarm()
 
 
+def mx_rows(screen):
+    return [row for row in dns_table.rows(screen, DOMAIN) if row.type == "MX"]
+
+
+def wait_until_old_mx_can_go(home):
+    wait_until("it can go", lambda: mx_rows(home.sh("meshctl dns"))[-1].state == "remove", SECONDS, 5)
+
+
 def test_mail_arrives_after_one_visit_to_dns(story):
     claim, check = step("### 3. Receive")
     table = story.follow([claim])
     assert "Waiting for vps... connected." in table
-    story["home"].sh("systemctl restart meshd@mesh")  # the checklist survives this
-    story.publish(DOMAIN, table)
+    story["home"].sh("systemctl restart meshd@mesh")  # the checklist and the answer survive this
     wait_until("it reconnects", lambda: "not connected" not in story["home"].sh("meshctl members"), SECONDS)
+    assert "until you confirm" not in " ".join(story["home"].sh("meshctl check", check=False).split())
+    assert mx_rows(story["home"].sh("meshctl dns")) == mx_rows(table)
+    story.publish(DOMAIN, table)
     assert "SETUP: luz is waiting for its first message" in story["home"].sh("meshctl check", check=False)
     story.mail.deliver(f"postmaster@{DOMAIN}")
     output = story.follow([check])
     assert "OK: mail is arriving" in output and "meshctl setup outbound" in output
-    assert OLD_MX in story.zones[DOMAIN]
+    assert OLD_MX in story.zones[DOMAIN] and f"old MX for {DOMAIN} (mail.{DOMAIN})" in output
 
 
 def test_blocked_port_at_the_vps_changes_nothing(story):
@@ -151,6 +161,7 @@ def test_sends_outbound_message(story):
     output = story.follow(step("### 4. Send"))
     lines = re.findall(r"^  (\S.*)$", output.rpartition("run:\n")[2].partition("Finally,")[0], re.M)
     assert story.zones[DOMAIN] == zone and "ip4:198.51.100.7" in zone and lines
+    assert re.search(r"Wait 1\d\d minutes", output.partition("relayhost")[0])  # the old record's TTL
     story.wait_for_message("alert_to")
     for line in lines:
         home.sh(line)
@@ -163,10 +174,17 @@ def test_both_are_healthy_within_the_limits(story):
     commands, questions, words = story.effort()
     print(f"{commands} commands, {questions} questions, {words} words")
     assert commands <= 8 and questions <= 7 and words <= 700
-    assert story.executed == step(STORY)
-    assert step("## Quick start", "README.md") == [each for each in story.executed if "meshctl" in each[1]]
     assert "setup outbound" not in story.wait_until_green("home", "mail is arriving", "meshctl check")
     story.wait_until_green("vps", "relaying for friends")
+
+
+def test_the_last_step_removes_the_old_mx(story):
+    wait_until_old_mx_can_go(story["home"])
+    story.publish(DOMAIN, story.run(step("### 5. Remove")))
+    assert "MX 10" not in story.zones[DOMAIN]
+    assert "old MX" not in story.wait_until_green("home", "mail is arriving", "meshctl check")
+    assert story.executed == step(STORY)
+    assert step("## Quick start", "README.md") == [each for each in story.executed if "meshctl" in each[1]]
 
 
 def test_the_doctor_only_notes_the_exits_stock_resolver(story):
@@ -248,7 +266,7 @@ def test_mta_sts_domain_works_without_pool(story):
     kept = re.sub(r".* (A|MX) .*\n", "", story.zones[DOMAIN])
     kept += f'mta-sts A {EXTERNAL}\n_mta-sts TXT "v=STSv1; id=1"\n{host}. A {vps.public}\n'
     mta_sts.start_policy_server(external, DOMAIN, home, external)
-    external.write(mta_sts.POLICY, f"version: STSv1\nmode: enforce\nmx: mail.{DOMAIN}\nmax_age: 86400\n")
+    external.write(mta_sts.POLICY, f"version: STSv1\nmode: enforce\nmx: mail.{DOMAIN}\nmax_age: 60\n")
     story.set_zone(DOMAIN, f"{kept}@ MX 10 mail\nmail A {home.public}")
     output = home.type_until("meshctl check", "none of your relays has a valid certificate")
     assert not records_in(output)
@@ -263,9 +281,12 @@ def test_mta_sts_domain_works_without_pool(story):
     external.write(mta_sts.POLICY, mta_sts.policy_in(output))
 
     assert "missing" not in home.type("meshctl dns", f"meshctl dns --move {DOMAIN}")
-    story.publish(DOMAIN, home.type(f"meshctl dns --move {DOMAIN}", f"4 {host}."))
+    story.publish(DOMAIN, home.type(f"meshctl dns --move {DOMAIN}", f"4 {host}.", "To finish the move"))
+    home.type_until("meshctl dns", "cached an earlier MTA-STS policy")
     story.wait_until_green("home", "mail is arriving", "meshctl check")
     home.type("meshctl doctor", "found no problems")
+    wait_until_old_mx_can_go(home)
+    story.publish(DOMAIN, home.type("meshctl dns"))
     story.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
     mta_sts.enforce_policies_on_sender(external)
     write(story, MARTA, "verified")

@@ -494,6 +494,7 @@ static void check_senders(struct dns_client client, const struct spf_request *wa
 	found->has_duplicate = policy.count > 1;
 	found->uses_mx = uses_mx(&policy, wanted->domain);
 	found->ttl_s = policy.ttl_s;
+	memcpy(found->terms, policy.terms, sizeof found->terms);
 	found->error = find_syntax_error(&policy);
 	for (; found->count < wanted->count; found->count++) {
 		struct spf_sender *sender = &found->senders[found->count];

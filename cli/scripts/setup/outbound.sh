@@ -94,18 +94,15 @@ explain_missing_offer() {
 
 # --- SPF ---
 
-# spf_changes: prints the DNS changes needed, if any, for every domain to authorize every exit.
+# spf_changes: prints the changes in $dns_list that are needed for every domain to authorize every exit.
 spf_changes() {
-	# shellcheck disable=SC2086 # split into words
-	records=$(dns_records $exits) || die "meshd is not responding. To see why, run:
-		  meshctl doctor"
-	records=$(printf %s "$records" | jq -c 'select(.purpose == "spf" and .state != "ok")') || exit
+	records=$(printf %s "$dns_list" | jq -c 'select(.purpose == "spf" and .state != "ok")') || exit
 	[ -n "$records" ] || return 0
 	printf '%s\n' "$records" | while read -r record; do
 		case $(printf %s "$record" | jq -r .state) in
 		missing) info "You need an SPF record that authorizes your exits. In DNS, add this record:" ;;
-		change) info "Your SPF record must authorize your exits. Receivers may cache the old one until
-			its TTL expires. In DNS, replace the SPF record (\"v=spf1 ...\") with this one:" ;;
+		change) info "Your SPF record must authorize your exits. In DNS, replace the SPF record
+			(\"v=spf1 ...\") with this one:" ;;
 		esac
 		printf %s "$record" | record_lines '.state == "missing" or .state == "change"'
 		printf %s "$record" | jq -r '.advice // empty' | fmt -w 78
@@ -113,9 +110,13 @@ spf_changes() {
 	done
 }
 
+# require_spf: waits until SPF authorizes the exits, and leaves meshd's records in $dns_list.
 require_spf() {
 	shown=''
 	while :; do
+		# shellcheck disable=SC2086 # split into words
+		dns_list=$(dns_records $exits) || die "meshd is not responding. To see why, run:
+			  meshctl doctor"
 		changes=$(spf_changes)
 		[ -n "$changes" ] || return 0
 		if [ "$changes" != "$shown" ]; then
@@ -127,6 +128,12 @@ require_spf() {
 		shown=$changes
 		sleep $SPF_INTERVAL_S
 	done
+}
+
+warn_of_cached_spf() {
+	printf %s "$dns_list" |
+		jq -rs 'map(select(.note == "spf_cached")) | max_by(.wait_s) // empty | "", .advice, ""' |
+		fmt -w 78
 }
 
 warn_of_dynamic_addresses() {
@@ -344,5 +351,6 @@ else
 	require_working_exit
 	keep_settings
 	advise_null_sender
+	warn_of_cached_spf
 	print_smarthost_lines "$(head -n 1 "$password_file")"
 fi

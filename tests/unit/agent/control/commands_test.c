@@ -21,7 +21,7 @@ static json_t *execute(enum node_index node, const char *text)
 
 	agent.core = cluster.nodes[node].core;
 	json_decref(response);
-	response = control_execute(&agent, cluster.now, request);
+	response = control_execute(&agent, cluster.now, request, false);
 	json_decref(request);
 	return response;
 }
@@ -46,6 +46,7 @@ static void malformed_requests_return_error_codes(void **state)
 	expect_error("{\"command\":\"policy\",\"arguments\":[\"a\",\"b\",\"c\",\"d\",\"e\",\"f\"]}",
 	        "bad_arguments");
 	expect_error("{\"command\":\"why\",\"arguments\":[\"other.test\"]}", "unknown_domain");
+	expect_error("{\"command\":\"confirm-move\",\"arguments\":[\"luz.test\",\"old.test\"]}", "not_root");
 }
 
 static void status_reports_diagnosis_as_codes_and_typed_fields(void **state)

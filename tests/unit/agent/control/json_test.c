@@ -68,7 +68,7 @@ static void expect(enum node_index node, const char *command, const char *argume
 	       *response;
 
 	agent.core = cluster.nodes[node].core;
-	response = control_execute(&agent, cluster.now, request);
+	response = control_execute(&agent, cluster.now, request, false);
 	assert_matches(json_incref(json_object_iter_value(json_object_iter(response))), expected);
 	json_decref(response);
 	json_decref(request);
@@ -323,7 +323,7 @@ static void ages_never_exceed_uptime(void **state)
 	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
 	cluster_run(60);
 	agent.core = cluster.nodes[LUZ].core;
-	response = control_execute(&agent, cluster.now, request);
+	response = control_execute(&agent, cluster.now, request, false);
 	assert_ages(response);
 	json_decref(response);
 	json_decref(request);

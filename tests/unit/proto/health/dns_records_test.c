@@ -8,7 +8,7 @@
 
 #include "tests/unit/support/cluster.h"
 
-enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300 };
+enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300, MAX_AGE_S = 3000 };
 
 static struct dns_options options;
 static struct mx_record own_mx;
@@ -22,6 +22,8 @@ static struct {
 
 static struct {
 	bool uses_mx, has_exit_term, has_other_address;
+	uint32_t max_age_s, spf_ttl_s;
+	bool lists_exit;
 } zone;
 
 static void complete_result(enum node_index node, struct job_result *result)
@@ -32,21 +34,26 @@ static void complete_result(enum node_index node, struct job_result *result)
 	result->domain_audit.is_own_implicit_mx =
 	        cluster.world.mx[0].host[0] == '\0' && !zone.has_other_address;
 	if (result->type == JOB_DOMAIN_AUDIT && policy_host.name[0] != '\0')
-		result->domain_audit.tls = (struct tls_audit){
-		        STS_MODE_ENFORCE, array_copy(&policy_host, 1, sizeof policy_host), 1};
+		result->domain_audit.tls = (struct tls_audit){.sts_mode = STS_MODE_ENFORCE,
+		        .hosts = array_copy(&policy_host, 1, sizeof policy_host),
+		        .host_count = 1,
+		        .max_age_s = zone.max_age_s};
 	if (result->mx.count > 0)
 		finding_set_name(result->mx.answers->domain, cluster.nodes[LUZ].settings.domains->text);
 	result->exit_names = vps.names;
 	result->spf = (struct spf_result){
 	        .senders = {{.address = cluster.nodes[EVA].settings.public4,
 	                            .is_offered = true,
+	                            .is_listed = zone.lists_exit,
 	                            .has_term = zone.has_exit_term},
 	                {.address = cluster.nodes[LUZ].settings.public4, .is_offered = true}},
 	        .count = cluster.nodes[LUZ].settings.public4.length > 0 ? 2 : 1,
 	        .uses_mx = zone.uses_mx,
+	        .ttl_s = zone.spf_ttl_s,
 	        .has_record = result->type == JOB_SPF_LOOKUP,
 	        .unchanged = "v=spf1 -all",
 	        .host = vps.host};
+	finding_set_name(result->spf.terms, zone.lists_exit ? " +all" : " -all");
 	if (result->type == JOB_EXIT_HOST && vps.has_listed_spf)
 		result->spf = (struct spf_result){
 		        .has_record = true, .unchanged = "v=spf1 a -all", .host = vps.host};
@@ -118,6 +125,21 @@ static const char *summary(void)
 	return text;
 }
 
+/* Returns the last record of this type, without its name and value. */
+static struct dns_record last_record(const char *type)
+{
+	struct dns_records records = core_view_dns_records(cluster.nodes[LUZ].core, &options);
+	struct dns_record last = {.note = NULL};
+
+	for (unsigned i = 0; i < records.count; i++) {
+		if (strcmp(records.list[i].type, type) == 0)
+			last = records.list[i];
+	}
+	dns_records_fini(&records);
+	last.name = last.value = NULL;
+	return last;
+}
+
 #define assert_records(text) assert_string_equal(summary(), text)
 #define assert_code(name) cluster_assert_finding(&cluster_view(LUZ).domains[0].diagnosis, name)
 #define BOTH (1 << ANA | 1 << EVA)
@@ -157,9 +179,67 @@ static void second_mx_may_get_the_mail_of_a_server_without_a_public_address(void
 	(void)state;
 	cluster.world.mx[1] = (struct mx_record){20, "provider.test"};
 	assert_records("missing A, missing A, missing MX50, keep MX10, keep MX20");
+	assert_string_equal(last_record("MX").note, "other_server");
 	hide_home();
 	cluster.world.mx_host.status = MX_HOST_OURS;
 	assert_records("later A, later A, later MX50, keep MX10, keep MX20");
+}
+
+static void confirm_move(const char *hosts)
+{
+	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
+	assert_true(core_confirm_move(cluster.nodes[LUZ].core, "luz.test", hosts));
+}
+
+static void answer_covers_only_the_hosts_that_were_shown(void **state)
+{
+	(void)state;
+	assert_records("missing A, missing A, missing MX50, keep MX10");
+	assert_false(last_record("MX").is_other_server);
+	confirm_move("new.test.example old.test");
+	assert_records("missing A, missing A, missing MX5, keep MX10");
+	assert_true(last_record("MX").is_other_server);
+	cluster.world.mx[1] = (struct mx_record){20, "new.test"};
+	assert_records("later A, later A, later MX50, keep MX10, keep MX20");
+}
+
+static void answer_ends_with_a_rollback_or_with_the_domain(void **state)
+{
+	(void)state;
+	confirm_move("old.test");
+	publish(BOTH, 0);
+	assert_records("keep MX10");
+	cluster_wait(2 * NEGATIVE_TTL_S);
+	assert_records("remove MX10");
+	cluster.world.mx[1] = (struct mx_record){0};
+	assert_records("later A, later A, later MX50, keep MX10");
+	confirm_move("old.test");
+	assert_non_null(strstr(summary(), "missing MX5,"));
+	for (unsigned count = 0; count < 2; count++) {
+		cluster.nodes[LUZ].settings.domain_count = count;
+		cluster_configure(LUZ);
+	}
+	assert_non_null(strstr(summary(), "later MX50"));
+}
+
+static void old_mx_outlasts_a_deleted_policy(void **state)
+{
+	(void)state;
+	cluster.world.sts = STS_RECORD_PRESENT;
+	policy_host = (struct tls_host){.name = "vps.luz.test", .is_in_policy = true};
+	zone.max_age_s = MAX_AGE_S;
+	confirm_move("old.test");
+	publish(BOTH, 0);
+	cluster_run(2 * MAX_AGE_S);
+	assert_records("keep MX10");
+	assert_string_equal(last_record("MX").note, "sts_steps");
+	cluster.world.sts = STS_RECORD_ABSENT;
+	policy_host.name[0] = '\0';
+	cluster_run(MAX_AGE_S - 100);
+	assert_records("keep MX10");
+	assert_in_range(last_record("MX").wait_s, 1, 100);
+	cluster_wait(100);
+	assert_records("remove MX10");
 }
 
 static void implicit_mx_counts_as_another_server_but_null_mx_does_not(void **state)
@@ -437,6 +517,23 @@ static void shared_exit_enters_spf_only_on_request(void **state)
 	assert_records("untested TXT, keep MX10");
 }
 
+static void new_exit_waits_for_the_ttl_of_the_old_spf_record(void **state)
+{
+	(void)state;
+	zone.spf_ttl_s = 1000;
+	offer_exit();
+	cluster_wait(1000);
+	options = (struct dns_options){.exits = {cluster.nodes[EVA].person.key}, .exit_count = 1};
+	zone.lists_exit = true;
+	zone.spf_ttl_s = 60;
+	cluster_run(100);
+	cluster_view(LUZ);
+	assert_in_range(last_record("TXT").wait_s, 900, 910);
+	cluster_wait(910);
+	assert_records("keep MX10");
+	assert_null(last_record("TXT").note);
+}
+
 static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 {
 	(void)state;
@@ -484,6 +581,10 @@ static void name_of_a_shared_exit_gets_no_spf_record(void **state)
 
 UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(second_mx_may_get_the_mail_of_a_server_without_a_public_address),
+        RECORDS_TEST(answer_covers_only_the_hosts_that_were_shown),
+        RECORDS_TEST(answer_ends_with_a_rollback_or_with_the_domain),
+        RECORDS_TEST(old_mx_outlasts_a_deleted_policy),
+        RECORDS_TEST(new_exit_waits_for_the_ttl_of_the_old_spf_record),
         RECORDS_TEST(implicit_mx_counts_as_another_server_but_null_mx_does_not),
         RECORDS_TEST(move_promotes_a_working_backup_and_keeps_this_server),
         CLUSTER_TEST(unsigned_pool_is_not_promoted_past_a_host_with_dane),

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/monitors/domain_history.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/relay/persist.h"
+#include "proto/util/sorted.h"
+#include "proto/wire/signed_doc.h"
+
+static const struct field policy_fields[] = {
+        FIELD(FIELD_COPY, struct cached_policy, hash, 0),
+        FIELD(FIELD_UINT, struct cached_policy, lifetime_s, UINT32_MAX),
+        FIELD(FIELD_UINT, struct cached_policy, stale_until_s, INT64_MAX),
+};
+static const struct schema policy_schema = {SCHEMA(struct cached_policy, policy_fields)};
+
+static const struct field history_fields[] = {
+        DOMAIN_FIELD(struct domain_history, domain),
+        FREE_TEXT_FIELD(struct domain_history, given_up),
+        FLAG_FIELD(struct domain_history, has_taken_over),
+        RECORD_FIELD(struct domain_history, spf, &policy_schema),
+        RECORD_FIELD(struct domain_history, sts, &policy_schema),
+};
+static const struct schema history_schema = {SCHEMA(struct domain_history, history_fields)};
+
+void domain_histories_fini(struct domain_histories *histories)
+{
+	free(histories->list);
+	*histories = (struct domain_histories){.count = 0};
+}
+
+const struct domain_history *domain_history_get(const struct domain_histories *histories, const char *domain)
+{
+	static const struct domain_history empty;
+	const struct domain_history *history =
+	        sorted_find(histories->list, histories->count, sizeof *history, domain, by_name);
+
+	return history != NULL ? history : &empty;
+}
+
+static struct domain_history *get_or_add(struct domain_histories *histories, const char *domain)
+{
+	struct domain_history *history;
+	unsigned index =
+	        sorted_lower_bound(histories->list, histories->count, sizeof *history, domain, by_name);
+
+	if (index < histories->count && strcmp(histories->list[index].domain, domain) == 0)
+		return &histories->list[index];
+	history = array_insert(&histories->list, &histories->count, index, sizeof *history);
+	snprintf(history->domain, sizeof history->domain, "%s", domain);
+	return history;
+}
+
+static void save(const struct domain_history *history, struct context *ctx)
+{
+	persist_put(ctx, PERSIST_DOMAIN_HISTORY, text_bytes(history->domain), &history_schema, history);
+}
+
+void domain_histories_restore(struct domain_histories *histories, struct bytes value)
+{
+	struct domain_history record = {.domain = ""};
+
+	if (persist_decode(value, &history_schema, &record))
+		*get_or_add(histories, record.domain) = record;
+}
+
+void domain_histories_prune(struct domain_histories *histories, struct context *ctx)
+{
+	unsigned remaining = 0;
+
+	for (unsigned i = 0; i < histories->count; i++) {
+		if (settings_claims(ctx->settings, histories->list[i].domain))
+			histories->list[remaining++] = histories->list[i];
+		else
+			persist_delete(ctx, PERSIST_DOMAIN_HISTORY, text_bytes(histories->list[i].domain));
+	}
+	histories->count = remaining;
+}
+
+/* --- A confirmed move --- */
+
+static void set_given_up(struct domain_history *history, struct context *ctx, const char *hosts)
+{
+	if (strcmp(history->given_up, hosts) == 0)
+		return;
+	snprintf(history->given_up, sizeof history->given_up, "%s", hosts);
+	history->has_taken_over = false;
+	save(history, ctx);
+}
+
+bool domain_history_confirm_move(
+        struct domain_histories *histories, struct context *ctx, const char *domain, const char *hosts)
+{
+	if (!settings_claims(ctx->settings, domain) || strlen(hosts) > GIVEN_UP_LENGTH_MAX)
+		return false;
+	if (hosts[0] != '\0')
+		set_given_up(get_or_add(histories, domain), ctx, hosts);
+	return true;
+}
+
+bool domain_history_gives_up(const struct domain_history *history, const char *host)
+{
+	for (const char *rest = history->given_up; *rest != '\0'; rest += strspn(rest, " ")) {
+		size_t length = strcspn(rest, " ");
+
+		if (length == strlen(host) && memcmp(rest, host, length) == 0)
+			return true;
+		rest += length;
+	}
+	return false;
+}
+
+/* Which MX ranks first, of ours and those given up. The values are bits, since name servers can differ. */
+enum progress { OLD_FIRST = 1 << 0, OURS_FIRST = 1 << 1, OURS_ONLY = 1 << 2 };
+
+static enum progress progress_at(
+        const struct domain_history *history, const struct context *ctx, const struct audited_server *server)
+{
+	enum { ABSENT = UINT16_MAX + 1 };
+	unsigned own = ABSENT, old = ABSENT; /* the lowest preferences */
+
+	for (unsigned i = 0; i < server->record_count; i++) {
+		const struct mx_record *record = &server->records[i];
+		uint8_t key[KEY16_SIZE];
+
+		if (record->preference < old && domain_history_gives_up(history, record->host))
+			old = record->preference;
+		if (record->preference < own && key16_parse_label(record->host, key) &&
+		        memcmp(key, ctx->key, KEY16_SIZE) == 0)
+			own = record->preference;
+	}
+	if (old <= own)
+		return OLD_FIRST;
+	return old == ABSENT ? OURS_ONLY : OURS_FIRST;
+}
+
+static void track_move(struct domain_history *history, struct context *ctx, const struct domain_audit *audit)
+{
+	unsigned progress = 0;
+
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (audit->servers[i].has_answered)
+			progress |= progress_at(history, ctx, &audit->servers[i]);
+	}
+	if (progress == OURS_ONLY || (progress == OLD_FIRST && history->has_taken_over)) {
+		set_given_up(history, ctx, "");
+	} else if (progress == OURS_FIRST && !history->has_taken_over) {
+		history->has_taken_over = true;
+		save(history, ctx);
+	}
+}
+
+/* --- Cached policies --- */
+
+/* Records the version that is published now. Returns true if `policy` has changed. */
+static bool track_policy(
+        struct cached_policy *policy, const struct context *ctx, struct bytes text, uint32_t lifetime_s)
+{
+	/* The first version that we see may have just replaced another, presumably with the same lifetime. */
+	uint32_t wait_s = policy->lifetime_s > 0 ? policy->lifetime_s : lifetime_s;
+	struct cached_policy latest = {.lifetime_s = lifetime_s,
+	        .stale_until_s = max_ms(policy->stale_until_s, ctx->now.wall_ms / 1000 + wait_s)};
+
+	document_hash(text, latest.hash);
+	/* A TTL counts down if the answer came from a resolver, so the highest one is kept. */
+	if (memcmp(latest.hash, policy->hash, HASH_SIZE) == 0) {
+		if (lifetime_s <= policy->lifetime_s)
+			return false;
+		latest.stale_until_s = policy->stale_until_s;
+	}
+	*policy = latest;
+	return wait_s > 0;
+}
+
+static void track_sts(struct domain_history *history, struct context *ctx, const struct tls_audit *tls)
+{
+	struct domain_name patterns[TLS_HOSTS_MAX];
+	struct buffer text = {.max = 2 * sizeof patterns};
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (tls->hosts[i].is_in_policy)
+			patterns[count++] = domain_name_of(text_bytes(tls->hosts[i].name));
+	}
+	sorted_sort(patterns, count, sizeof *patterns, by_name); /* the audit's order depends on the MX */
+	buffer_printf(&text, "%s %u", sts_mode_keywords[tls->sts_mode], tls->max_age_s);
+	for (unsigned i = 0; i < count; i++)
+		buffer_append_texts(&text, " ", patterns[i].text);
+	if (track_policy(&history->sts, ctx, buffer_bytes(&text), tls->max_age_s))
+		save(history, ctx);
+	buffer_fini(&text);
+}
+
+void domain_history_on_audit(struct domain_histories *histories, struct context *ctx,
+        const struct audited_domain *entry, const struct mx_status *mx)
+{
+	struct domain_history *history = get_or_add(histories, entry->domain);
+
+	track_move(history, ctx, &entry->audit);
+	if (entry->audit.tls.sts_mode != STS_MODE_UNKNOWN ||
+	        (mx != NULL && mx->verdict != MX_VERDICT_UNKNOWN && mx->sts == STS_RECORD_ABSENT))
+		track_sts(history, ctx, &entry->audit.tls);
+}
+
+void domain_history_on_spf(struct domain_histories *histories, struct context *ctx, const char *domain,
+        const struct spf_result *found)
+{
+	struct domain_history *history = get_or_add(histories, domain);
+
+	if (track_policy(&history->spf, ctx, text_bytes(found->terms), found->ttl_s))
+		save(history, ctx);
+}
+
+int64_t cached_policy_wait_s(const struct cached_policy *policy, const struct context *ctx)
+{
+	return max_ms(policy->stale_until_s - ctx->now.wall_ms / 1000, 0);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Remembers what the DNS advice needs and a local domain's present records cannot show (SPEC 9.13): which MX
+ * hosts the operator has given up, and how long earlier SPF and MTA-STS policies may stay in caches. If this
+ * state is lost, we ask again and the waits start over.
+ *
+ * Effects: EFFECT_PERSIST under PERSIST_DOMAIN_HISTORY.
+ * No I/O, clock or global state. Aborts when out of memory.
+ */
+#pragma once
+
+#include "proto/monitors/domain_auditor.h"
+
+#define PERSIST_DOMAIN_HISTORY "history "
+
+enum { GIVEN_UP_LENGTH_MAX = AUDIT_HOSTS_MAX * (DOMAIN_LENGTH_MAX + 1) };
+
+/* A policy that other mail servers cache. All zero until one is seen. */
+struct cached_policy {
+	uint8_t hash[HASH_SIZE]; /* of the latest version */
+	uint32_t lifetime_s;     /* its TTL or max_age; 0 if the policy was deleted */
+	int64_t stale_until_s;   /* caches may hold an earlier version until then (Unix time) */
+};
+
+struct domain_history {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	/* The MX hosts that a confirmed move gives up, separated by spaces. An implicit MX is `domain`. */
+	char given_up[GIVEN_UP_LENGTH_MAX + 1];
+	bool has_taken_over; /* our MX has ranked ahead of them since then */
+	struct cached_policy spf, sts;
+};
+
+/* Zero-initialize before use. */
+struct domain_histories {
+	struct domain_history *list; /* sorted by domain */
+	unsigned count;
+};
+
+/* Frees the list. */
+void domain_histories_fini(struct domain_histories *histories);
+
+/* Restores a record of the kind PERSIST_DOMAIN_HISTORY. Ignores invalid records. */
+void domain_histories_restore(struct domain_histories *histories, struct bytes value);
+
+/* Forgets the domains that are no longer local. Call it when the settings change. */
+void domain_histories_prune(struct domain_histories *histories, struct context *ctx);
+
+/* Returns the history of `domain`, which may be empty. Valid until the next non-const call. */
+const struct domain_history *domain_history_get(const struct domain_histories *histories, const char *domain);
+
+/* Sets `given_up` to `hosts`, if any. Returns false if they are too long or `domain` is not local. */
+bool domain_history_confirm_move(
+        struct domain_histories *histories, struct context *ctx, const char *domain, const char *hosts);
+
+/* Returns true if `host` is in `given_up`. */
+bool domain_history_gives_up(const struct domain_history *history, const char *host);
+
+/* Tracks the MTA-STS policy, and forgets a move once it is finished or rolled back. `mx` may be NULL. */
+void domain_history_on_audit(struct domain_histories *histories, struct context *ctx,
+        const struct audited_domain *entry, const struct mx_status *mx);
+
+/* Tracks the SPF record. Call it after each successful lookup. */
+void domain_history_on_spf(struct domain_histories *histories, struct context *ctx, const char *domain,
+        const struct spf_result *found);
+
+/* Returns the seconds until all earlier versions of `policy` have expired, or 0 if they have. */
+int64_t cached_policy_wait_s(const struct cached_policy *policy, const struct context *ctx);
