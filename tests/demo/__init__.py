@@ -1,8 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The implementation of dev/demo.
 
-full.py          five members with real servers: the story in tests/e2e/scenario.py
-quick.py         three agents on loopback, without privileges or mail
-loopback_vpn.c   the quick demo's substitute for a VPN
+full.py          five members in network namespaces: the story in tests/e2e/scenario.py
 narrator.py      the screen and the transcript
+
+Without namespaces, three members share the loopback interface:
+
+loopback.py      runs the demo with mail (--loopback) or without it (--quick)
+story.py         the steps of both
+agents.py        the members' agents, which need no privileges
+servers.py       adds Postfix, the name servers and a sender
+footprint.py     what the servers need outside the demo's directory, and its removal
+processes.py     daemons that never outlive the demo
+loopback_vpn.c   the substitute for a VPN and public addresses
 """

@@ -89,10 +89,7 @@ def main():
 
     community = Community(options.build, "bridge" if options.bridge else "tinc")
     community.on_show = on_show
-    for title, steps in scenario.DEMO_CHAPTERS.items():
-        screen.heading(title)
-        for step in steps:
-            screen.perform(step, community)
+    screen.perform(scenario.DEMO_CHAPTERS, community)
     show_deliveries(screen, community.mail)
     print(f"\nFinished in {(time.monotonic() - began) / 60:.1f} minutes.")
     if options.transcript:

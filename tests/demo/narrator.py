@@ -39,10 +39,13 @@ class Narrator:
         for row in output.splitlines():
             self.quote("    " + textwrap.fill(row, OUTPUT_COLUMNS, max_lines=1))
 
-    def perform(self, step, community):
-        """Prints a step's docstring and runs the step."""
-        self.say(inspect.getdoc(step))
-        step(community)
+    def perform(self, chapters, community):
+        """Prints each step's docstring and runs the step. `chapters` maps titles to sequences of steps."""
+        for title, steps in chapters.items():
+            self.heading(title)
+            for step in steps:
+                self.say(inspect.getdoc(step))
+                step(community)
 
 
 def run(main, diagnostics=lambda: ""):

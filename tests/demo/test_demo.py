@@ -15,13 +15,14 @@ ROOTFUL = {"podman": "    rootless: false", "docker": "  seccomp"}
 
 
 class Host:
-    """A machine without namespaces, on which a test can replace programs."""
+    """A machine without root or a container engine, on which a test can replace programs."""
 
     def __init__(self, build, directory):
         self._directory = directory
         self.environment = {"PATH": f"{directory}:{os.environ['PATH']}", "MESHD_BUILD": build.directory}
-        for name in ("unshare", "podman", "docker"):
+        for name in ("podman", "docker"):
             self.replace(name, "exit 1")
+        self.replace("id", "echo 1000")
 
     def replace(self, name, script):
         sandbox.write(self._directory / name, f"#!/bin/sh\n{script}\n", 0o755)
@@ -40,10 +41,11 @@ def host(build, tmp_path):
     return Host(build, tmp_path)
 
 
-def test_an_ordinary_container_gets_the_quick_demo(host):
+def test_an_ordinary_user_gets_the_quick_demo(host):
     status, output = host.demo()
     assert status == 0 and QUICK in output, output
-    first, *_, last = (" ".join(paragraph.split()) for paragraph in output.split("\n\n"))
+    reason, first, *_, last = (" ".join(paragraph.split()) for paragraph in output.split("\n\n"))
+    assert "need root" in reason
     assert all("sends no mail" in text and "podman or Docker" in text for text in (first, last))
 
 
@@ -75,8 +77,8 @@ def test_a_failure_never_falls_back(host, failing):
     assert status == 1 and "called: docker" not in output and QUICK not in output, output
 
 
-@pytest.mark.parametrize("option", ["--host", "--docker", "--play", "--transcript"])
-def test_a_request_for_the_full_demo_never_gets_the_quick_one(host, option):
+@pytest.mark.parametrize("option", ["--host", "--docker", "--loopback", "--play", "--transcript"])
+def test_a_request_for_mail_never_gets_the_quick_demo(host, option):
     status, output = host.demo(option)
     assert status == 1 and QUICK not in output, output
 
