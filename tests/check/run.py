@@ -2,7 +2,8 @@
 """Builds the project with warnings as errors, and tests it.
 
 By default it runs the quick tests, a short simulation, the shorter tests with real servers, and the
-home-and-VPS walkthrough under systemd. The summary lists what was left out.
+home-and-VPS walkthrough under systemd. As root in an ordinary container, the default is --unit --demo.
+The summary lists what was left out.
 
 Logs and measured durations are in build/check. A skipped test counts as failed. The last line is
 "N passed, N failed", and the exit status is 0 if nothing failed.
@@ -187,6 +188,14 @@ class Check:
         if not is_ok and not has_problems:
             self.count(f"{stage}: pytest failed, see {OUTPUT}/{stage}.log", False)
 
+    def demo(self):
+        """Runs the loopback demo against the gcc build, and counts it as one test."""
+        status = self.run("demo", *END_WITH_US, "dev/demo", "--loopback", MESHD_BUILD=str(GCC))
+        lines = read_log("demo").splitlines()[-MESSAGE_LINES:]
+        self.count(f"demo, see {OUTPUT}/demo.log{indented(lines)}", status == 0)
+        if status == 0:
+            self.progress.say(f"Mail through real relays: {lines[-1].strip()}")
+
     def write_durations(self):
         """Records the wall-clock time of each stage, then of each test program, module or class."""
         rows = self.stage_seconds.most_common() + self.seconds.most_common()
@@ -224,13 +233,18 @@ def quick_markers(check):
     return f"{QUICK} and not namespaces"
 
 
-def check_unit(check):
+def check_unit(check, with_demo):
     check.meson_suite("unit", GCC, "unit")
     if check.run("install", "dev/install-packages", "--no-linters") == 0 and find_spec("pytest"):
         check.pytest("python", quick_markers(check), options=["--omit-missing"])
     else:
         check.left_out.append('the Python tests and linters, which need the section "unit" of dev/packages')
-    check.left_out += ["all tests with real servers", *LONG_STAGES]
+    if with_demo:
+        check.demo()
+    servers = (
+        "the tests with real servers, except for the demo" if with_demo else "all tests with real servers"
+    )
+    check.left_out += [servers, *LONG_STAGES]
 
 
 def check_short(check):
@@ -303,7 +317,10 @@ def parse_arguments():
     scope.add_argument("--changed", nargs="*", metavar="FILE", help="only tests affected by these files")
     parser.add_argument("--since", metavar="REV", help=f"base revision for --changed ({changes.SINCE_HELP})")
     parser.add_argument("--resume", action="store_true", help="with --all: omit what has passed on this tree")
+    parser.add_argument("--demo", action="store_true", help="with --unit: also run dev/demo --loopback")
     arguments = parser.parse_args()
+    if arguments.demo and not arguments.unit:
+        parser.error("--demo requires --unit. Run: dev/check --unit --demo")
     if arguments.resume and not arguments.all:
         parser.error("--resume requires --all. Run: dev/check --all --resume")
     if arguments.since and arguments.changed != []:
@@ -354,7 +371,7 @@ def main():
             if arguments.all:
                 check_all(check, installation)
             elif arguments.unit:
-                check_unit(check)
+                check_unit(check, arguments.demo)
             elif changed:
                 check_changed(check, changed)
             elif installation.result():
