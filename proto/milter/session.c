@@ -250,6 +250,22 @@ static bool parse_path(struct bytes path, char mailbox[MAILBOX_SIZE])
 }
 
 /*
+ * Returns true if Postfix could see a Unicode domain in `path`, even if a comment hides it from us. Postfix
+ * would route that mail by the case-folded name, but queue it under a spelling that no quota counts.
+ */
+static bool may_have_unicode_domain(struct bytes path)
+{
+	bool is_after_at_sign = false;
+
+	for (size_t i = 0; i < path.length; i++) {
+		is_after_at_sign |= path.data[i] == '@';
+		if (is_after_at_sign && path.data[i] >= 0x80)
+			return true;
+	}
+	return false;
+}
+
+/*
  * parse_sender() and parse_recipient() return false if the ingress could not parse the result, as with a
  * broken quoted string. Too many syntax errors make the ingress reply 421, which would get the message
  * queued.
@@ -261,7 +277,7 @@ static bool parse_sender(struct bytes path, char sender[MAILBOX_SIZE])
 
 static bool parse_recipient(struct bytes path, char recipient[MAILBOX_SIZE])
 {
-	if (!parse_path(path, recipient))
+	if (may_have_unicode_domain(path) || !parse_path(path, recipient))
 		return false;
 	recipient_trim(recipient);
 	return mailbox_round_trips(recipient);

@@ -408,6 +408,7 @@ static void down_home_does_not_queue_mail_for_other_homes(void **state)
 	assert_string_equal(rcpt("marta@paz.test"), "c");
 	assert_starts_with(rcpt("marta@luz.test"), "y452 4.5.3");
 	assert_starts_with(rcpt_as("<marta@luz.test(@paz.test>", "marta@luz.test"), "y451 4.1.2");
+	assert_starts_with(rcpt_as("<marta@paz.teſt(@paz.test>", "marta@paz.test"), "y451 4.1.2");
 }
 
 static void deferred_recipient_does_not_block_other_homes(void **state)
