@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd(8): parses options and runs the daemon, a job, the policy server or the port 25 guard.
+ * meshd(8): parses options and runs the daemon, a job, the policy server, the IDN filter or the port 25
+ * guard.
  */
 #include <getopt.h>
 #include <signal.h>
@@ -10,6 +11,7 @@
 
 #include "agent/daemon.h"
 #include "agent/guard/guard.h"
+#include "agent/idn_filter.h"
 #include "agent/jobs/worker.h"
 #include "agent/policy_server.h"
 
@@ -18,6 +20,7 @@ static const struct option options[] = {
         {"prefix", required_argument, NULL, 'p'}, /* for tests */
         {"job", required_argument, NULL, 'j'},    /* for the daemon itself, and for scripts */
         {"policy", required_argument, NULL, 'P'}, /* for the relay's Postfix */
+        {"idn-filter", no_argument, NULL, 'i'},   /* for the relay's Postfix */
         {"guard-port", no_argument, NULL, 'g'},   /* for the unit meshd-relay-guard@ */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
@@ -54,6 +57,8 @@ int main(int argc, char **argv)
 		case 'g':
 			is_guard = true;
 			break;
+		case 'i':
+			return idn_filter_serve(stdin, stdout) ? EXIT_SUCCESS : EXIT_FAILURE;
 		case 'v':
 			puts("meshd " CORREOMESH_VERSION);
 			return EXIT_SUCCESS;

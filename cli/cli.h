@@ -50,7 +50,7 @@ enum exit_status fail_config(const struct cli *cli, const struct config_error *e
 /* Loads this member's public key, or prints the error and returns false. */
 bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 
-/* Lowercases a domain entered by the user and strips a trailing dot. Prints an error if it is invalid. */
+/* Normalizes a domain entered by the user, as idn_parse_domain() does. Prints an error if it is invalid. */
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
 /*

@@ -12,6 +12,8 @@
 
 #include "cli/control_client.h"
 #include "cli/net_option.h"
+#include "proto/types/idn.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/file.h"
 #include "store/lines.h"
@@ -170,6 +172,31 @@ bool edit_line(
 	edit->texts[file] = text;
 	edit->is_changed[file] |= has_matched || replacement != NULL;
 	return has_matched;
+}
+
+static bool takes_domain(const char *setting)
+{
+	static const char *const settings[] = {"alert_to", "helo_name", "home", "pool", "public_address"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
+		if (strcmp(setting, settings[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+void setting_to_ascii(const char *setting, char *value, size_t size)
+{
+	if (!takes_domain(setting))
+		return;
+	size_t length = strcspn(value, " \t");
+	char *rest = strdup(value + length);
+
+	MEMORY(rest != NULL);
+	value[length] = '\0';
+	idn_to_ascii(value, size - strlen(rest));
+	memcpy(value + strlen(value), rest, strlen(rest) + 1);
+	free(rest);
 }
 
 struct friend_line friend_line_of(const struct friend *friend, const char *flags)

@@ -45,6 +45,12 @@ void edit_fini(struct edit *edit);
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);
 
+/*
+ * If `setting` takes a domain, host name or email address, converts a Unicode one at the start of `value` to
+ * ASCII, in place in a buffer of `size` bytes. Leaves an invalid name for the parser to report.
+ */
+void setting_to_ascii(const char *setting, char *value, size_t size);
+
 struct friend_line {
 	char text[KEYLINE_BYTES_MAX];
 };

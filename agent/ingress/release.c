@@ -11,6 +11,7 @@
 
 #include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/upstream.h"
+#include "proto/types/idn.h"
 #include "store/helo_name.h"
 #include "store/quarantine.h"
 
@@ -28,7 +29,7 @@ static bool restore_envelope(
 {
 	memcpy(envelope->recipient, record->recipient, sizeof envelope->recipient);
 	envelope->is_8bit = true;
-	envelope->is_utf8 = mailbox_needs_utf8(envelope->recipient);
+	envelope->is_utf8 = !text_is_ascii(envelope->recipient);
 	return envelope_set_domain(envelope) && settings_claims(settings, envelope->domain) &&
 	       recipient_risk(envelope) == ADDRESS_SAFE;
 }

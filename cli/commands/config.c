@@ -84,13 +84,15 @@ enum exit_status command_config_get(struct cli *cli)
 /* Joins the arguments into one line of meshd.conf. Returns false after printing an error. */
 static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 {
-	size_t used = 0;
+	size_t used = 0, value_offset = strlen(cli->argv[0]) + 1;
 
 	if (!check_setting(cli->argv[0]))
 		return false;
 	for (unsigned i = 0; i < cli->argc && used < LINE_SIZE; i++)
 		used += (size_t)snprintf(
 		        line + used, LINE_SIZE - used, "%s%s", i > 0 ? " " : "", cli->argv[i]);
+	if (cli->argc > 1)
+		setting_to_ascii(cli->argv[0], line + value_offset, LINE_SIZE - value_offset);
 	if (used < LINE_SIZE && strpbrk(line, "\n#") == NULL)
 		return true;
 	fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"), cli->argv[0]);

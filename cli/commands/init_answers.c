@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/autodetect.h"
+#include "cli/config_edit.h"
 #include "cli/paste.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -67,13 +68,16 @@ static enum exit_status fail_setting(const struct cli *cli, const struct config_
 
 /* Validates one --SETTING option. Stores it as the answer to its question, or else writes it to `extra`. */
 static enum exit_status apply_option(
-        const struct cli *cli, struct answers *answers, const char *setting, const char *value, FILE *extra)
+        const struct cli *cli, struct answers *answers, const char *setting, const char *typed, FILE *extra)
 {
 	struct config_error error;
+	char value[VALUE_SIZE];
 
-	if (strpbrk(value, "\n#") != NULL || strlen(value) >= VALUE_SIZE)
+	if (strpbrk(typed, "\n#") != NULL || strlen(typed) >= VALUE_SIZE)
 		return fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"),
 		        setting);
+	snprintf(value, sizeof value, "%s", typed);
+	setting_to_ascii(setting, value, sizeof value);
 	if (value[0] != '\0' && !is_valid_setting(setting, value, &error))
 		return fail_setting(cli, &error);
 	for (enum question_id id = 0; id < QUESTION_COUNT; id++) {
@@ -269,6 +273,7 @@ bool answers_ask(struct answers *answers, const struct settings *given, enum que
 		answer[strcspn(answer, "\r\n#")] = '\0';
 		if (answer[0] == '\0')
 			memcpy(answer, value, VALUE_SIZE);
+		setting_to_ascii(questions[id].setting, answer, sizeof answer);
 	} while (!check_answer(given, id, answer));
 	memcpy(value, answer, VALUE_SIZE);
 	return true;

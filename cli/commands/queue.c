@@ -13,6 +13,7 @@
 #include "cli/queue_client.h"
 #include "cli/render/text.h"
 #include "cli/script.h"
+#include "proto/types/idn.h"
 #include "store/job_codec.h"
 
 /* Adds the domains routed to the former friend `name`. Returns false if there is no such friend. */
@@ -65,13 +66,14 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 /* Adds `name` to `out` if it is a domain. If it is a member's name, asks meshd for that member's domains. */
 static enum exit_status add_domains(const struct cli *cli, char *name, struct domain_list *out)
 {
-	char domain[DOMAIN_LENGTH_MAX + 1];
+	struct domain_name domain;
 
-	if (strchr(name, '.') == NULL)
+	/* A Unicode domain may have ideographic full stops instead of dots. */
+	if (strchr(name, '.') == NULL && idn_parse_domain(name, &domain) != DOMAIN_VALID)
 		return add_member_domains(cli, name, out);
-	if (!read_domain(name, domain))
+	if (!read_domain(name, domain.text))
 		return EXIT_FAILED;
-	domain_list_add(out, text_bytes(domain));
+	domain_list_add(out, text_bytes(domain.text));
 	return EXIT_OK;
 }
 

@@ -11,6 +11,7 @@
 #include "cli/commands/init.h"
 #include "cli/relay_stamp.h"
 #include "cli/script.h"
+#include "proto/types/idn.h"
 #include "proto/util/assert.h"
 #include "store/process.h"
 
@@ -107,6 +108,7 @@ static bool ask_alert_address(const struct cli *cli, const struct settings *sett
 		if (fgets(answer, sizeof answer, stdin) == NULL || answer[0] == '\n')
 			return false;
 		answer[strcspn(answer, " \r\n")] = '\0';
+		idn_to_ascii(answer, sizeof answer);
 		if (is_outside_address(settings, answer))
 			break;
 		print("%s", _("That is not an email address outside your domains.\n"));
@@ -225,6 +227,19 @@ static bool takes_arguments(const char *part)
 	return strcmp(part, "home") == 0 || strcmp(part, "exit") == 0 || strcmp(part, "outbound") == 0;
 }
 
+/* Replaces a Unicode HOST in `setup home` with its ASCII spelling. Returns false after printing an error. */
+static bool convert_home_host(struct cli *cli)
+{
+	static char host[DOMAIN_LENGTH_MAX + 1];
+
+	if (cli->argc < 2 || text_is_ascii(cli->argv[1]))
+		return true;
+	if (!read_domain(cli->argv[1], host))
+		return false;
+	cli->argv[1] = host;
+	return true;
+}
+
 enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
@@ -241,6 +256,8 @@ enum exit_status command_setup(struct cli *cli)
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), "--server");
 	if (cli_option(cli, "--dry-run") != NULL && cli_option(cli, "--yes") != NULL)
 		return fail_as(ERROR_USAGE, "", "%s", _("--dry-run and --yes cannot be used together"));
+	if (strcmp(part, "home") == 0 && !convert_home_host(cli))
+		return EXIT_FAILED;
 	if (init_is_needed(cli))
 		return set_up_new_server(cli);
 	if (init_check_member(cli) != EXIT_OK)

@@ -7,7 +7,7 @@
  * wrong password, because some servers bounce mail after a 535.
  *
  * As with relay_session.h, the caller passes input to submission_feed(), sends `smtp.output` and handles each
- * `request`. No I/O, clock or allocation.
+ * `request`. No I/O or clock.
  */
 #pragma once
 

@@ -201,15 +201,6 @@ uint64_t envelope_parse_size(struct bytes digits)
 	return size;
 }
 
-bool mailbox_needs_utf8(const char *mailbox)
-{
-	for (; *mailbox != '\0'; mailbox++) {
-		if ((uint8_t)*mailbox >= FIRST_NON_ASCII)
-			return true;
-	}
-	return false;
-}
-
 bool helo_is_safe(struct bytes name)
 {
 	return name.length < HELO_SIZE && consists_of(name, "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", false);

@@ -87,8 +87,5 @@ enum address_risk sender_risk(const struct envelope *envelope);
 /* Parses the value of SIZE= (RFC 1870). Returns 0 if it is not a number or is absurdly large. */
 uint64_t envelope_parse_size(struct bytes digits);
 
-/* Returns true if the address is not ASCII. */
-bool mailbox_needs_utf8(const char *mailbox);
-
 /* Returns true if `name` is one word of 1 to 255 printable ASCII characters. */
 bool helo_is_safe(struct bytes name);

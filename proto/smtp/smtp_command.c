@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/smtp/smtp_command.h"
 
+#include <stdio.h>
 #include <strings.h>
+
+#include "proto/types/idn.h"
 
 bool command_skip(struct bytes *text, const char *prefix)
 {
@@ -72,4 +75,25 @@ bool command_parse_mail(struct bytes arguments, struct envelope *envelope)
 bool command_parse_rcpt(struct bytes arguments, struct envelope *envelope)
 {
 	return parse_path_argument(&arguments, "TO:", envelope->recipient);
+}
+
+bool command_to_ascii(const char *command, char out[COMMAND_LINE_MAX])
+{
+	struct bytes rest = text_bytes(command);
+	char mailbox[MAILBOX_SIZE];
+
+	if (rest.length >= COMMAND_LINE_MAX)
+		return false;
+	if (!command_skip(&rest, "MAIL FROM:") && !command_skip(&rest, "RCPT TO:"))
+		return false;
+	command_skip(&rest, " ");
+	if (!path_parse(&rest, mailbox) || strchr(mailbox, '@') == NULL)
+		return false;
+	const char *tail = (const char *)rest.data - 1; /* the closing bracket and the parameters */
+
+	snprintf(out, COMMAND_LINE_MAX, "%.*s", (int)(tail - command), command);
+	if (!idn_to_ascii(out, COMMAND_LINE_MAX - strlen(tail)))
+		return false;
+	memcpy(out + strlen(out), tail, strlen(tail) + 1);
+	return true;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Parses SMTP commands (RFC 5321 4.1) for the ingress's two servers, relay_session.h and submission.h.
- * Comparisons are case-insensitive. No I/O, no allocation.
+ * Comparisons are case-insensitive. No I/O.
  */
 #pragma once
 
@@ -44,3 +44,10 @@ bool command_parse_mail(struct bytes arguments, struct envelope *envelope);
 
 /* Parses the arguments of RCPT into `envelope->recipient`; returns false if they are malformed. */
 bool command_parse_rcpt(struct bytes arguments, struct envelope *envelope);
+
+/*
+ * Copies a MAIL or RCPT command, given without its CRLF, and converts its address's domain to ASCII
+ * (SPEC 8.7). All other bytes are preserved. Returns false, leaving `out` undefined, if there is nothing to
+ * convert.
+ */
+bool command_to_ascii(const char *command, char out[COMMAND_LINE_MAX]);

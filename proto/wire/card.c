@@ -61,6 +61,7 @@ static const struct field card_fields[] = {
         FIELD(FIELD_FLAG, struct card, lists_static_routes, 0, .is_appended = true),
         FIELD(FIELD_STR, struct card, static_routes, CARD_STATIC_ROUTES_MAX, .is_appended = true),
         FIELD(FIELD_FLAG, struct card, has_next_mx_key, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct card, converts_idns, 0, .is_appended = true),
 };
 
 static bool is_empty_or_host(const struct address *address, unsigned family_length)

@@ -27,6 +27,7 @@ static const char *const domain_errors[DOMAIN_ERROR_COUNT] = {
         [DOMAIN_LABEL_TOO_LONG] = N_("a label is longer than 63 characters"),
         [DOMAIN_HYPHEN_AT_EDGE] = N_("a label begins or ends with a hyphen"),
         [DOMAIN_RESERVED_HYPHENS] = N_("only xn-- labels may have hyphens in positions 3 and 4"),
+        [DOMAIN_BAD_IDN] = N_("it is not valid under IDNA2008. If it exists, use its xn-- spelling"),
 };
 
 static const char *const member_name_errors[MEMBER_NAME_ERROR_COUNT] = {

@@ -16,6 +16,21 @@ def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     assert "is not set" in server.ok("config", "get", "alert_to")
 
 
+@pytest.mark.parametrize(
+    "line", ["alert_to Me@{}", "helo_name {}", "home {} 26", "pool {}", "public_address {}"]
+)
+def test_stores_unicode_domains_in_ascii(server, line):
+    server.ok("config", "set", *line.format("Ñandú.example").split())
+    assert line.format("xn--and-6ma2c.example") in server.read("meshd.conf")
+    server.ok("config", "unset", *line.format("ñandú.example").split())
+    assert "xn--" not in server.read("meshd.conf")
+
+
+def test_does_not_mistake_a_command_for_a_domain(server):
+    server.ok("config", "set", "alert_command", "/bin/to@ñandú.example")
+    assert "ñandú" in server.read("meshd.conf")
+
+
 def test_friend_quota_preserves_default_quota(server, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     for value in ("500 50", "100 10 ana", "200 20 ana"):

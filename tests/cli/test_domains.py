@@ -24,7 +24,10 @@ def test_normalizes_deduplicates_and_removes_domains(server):
         ("a..b", "two dots"),
         ("10.66.0.21", "IP address"),
         ("*.example", "wildcard"),
-        ("peña.example", "xn--"),
+        ("☃.example", "not valid under IDNA2008"),
+        ("STRAẞE.example", "lowercase"),
+        ("peña", "only one label"),
+        ("marta@peña.example", "contains an @"),
         pytest.param("x" * 300 + ".example", "longer than 253", id="long"),
     ],
 )
@@ -33,11 +36,17 @@ def test_one_invalid_domain_aborts_whole_add(server, domain, reason):
     assert server.read("domains") == ""
 
 
-def test_warns_about_each_internationalized_domain(server):
-    internationalized = ["xn--and-6ma2c.example", "correo.XN--and-6ma2c.example", "luz.xn--p1ai"]
-    output = server.ok("domain", "add", "luz.example", "axn--b.example", *internationalized)
-    warned = [line.split()[1] for line in output.splitlines() if "(IDN)" in line]
-    assert warned == [domain.lower() for domain in internationalized]
+def test_accepts_either_spelling_of_an_idn(server):
+    output = server.ok("domain", "add", "ÑANDÚ.example", "axn--b.example")
+    assert output.count("only in the Unicode spelling") == 1 and "Warning" not in output
+    server.ok("domain", "add", "XN--and-6ma2c.example")
+    assert server.read("domains") == "xn--and-6ma2c.example\naxn--b.example\n"
+    server.ok("domain", "remove", "n\N{COMBINING TILDE}andú.example.")
+    assert server.read("domains") == "axn--b.example\n"
+
+
+def test_warns_about_an_idn_that_relays_cannot_convert(server):
+    assert "deferred until it bounces" in server.ok("domain", "add", "xn--ls8h.example")
 
 
 def test_pool_cannot_be_added_as_domain(server):

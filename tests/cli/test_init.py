@@ -18,6 +18,12 @@ from tests.cli.test_scripts import fake_root
 from tests.support.terminal import Terminal
 
 
+def test_init_accepts_unicode_domains(blank):
+    blank.init("--pool", "mx.ñandú.example", "--alert-to", "me@пример.рф")
+    assert blank.ok("config", "get", "pool") == "mx.xn--and-6ma2c.example\n"
+    assert blank.ok("config", "get", "alert_to") == "me@xn--e1afmkfd.xn--p1ai\n"
+
+
 def test_init_creates_all_files_and_protects_the_key(blank):
     blank.init("--public-address", "203.0.113.21", "--pool=mx.libre.example", "--ingress-port", "26")
     settings = dict(line.split()[:2] for line in blank.read("meshd.conf").splitlines())

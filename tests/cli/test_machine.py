@@ -152,6 +152,7 @@ def test_friend_is_added_from_its_card_only_if_its_address_is_in_the_vpn(server,
 def test_setup_passes_mail_server_address_to_script(server):
     server.stub_script("setup/home.sh", 'echo "$*"; [ "$2" != bad ] || exit 2; [ "$2" != new ] || exit 10\n')
     assert server.ok("setup", "home", "--dry-run", "mail.lan", "26") == "--dry-run mail.lan 26\n"
+    assert server.ok("setup", "home", "--dry-run", "ñ.lan", "26") == "--dry-run xn--ida.lan 26\n"
     assert "expected: HOST PORT" in server.refuses("setup", "home", "--dry-run", "bad")
     assert server.json("setup home --dry-run new") == {"part": "home", "is_complete": False}
     assert server.json("setup home --dry-run") == {"part": "home", "is_complete": True}

@@ -116,6 +116,11 @@ def test_member_name_expands_to_its_valid_routed_domains(server, daemon, driver)
     assert driver() == [("retry", "a.example", "b.example"), ("release", "fails.example")]
 
 
+def test_accepts_a_unicode_domain(server, driver):
+    server.ok("queue", "hold", "ñandú。example")
+    assert driver() == [("hold", "xn--and-6ma2c.example")]
+
+
 def test_release_covers_blocked_member_and_friend_with_same_name(server, daemon, driver, key_line_of):
     server.ok("friend", "add", key_line_of("ana"))
     server.ok("block", "ana")

@@ -35,6 +35,7 @@ def trace(server, daemon):
         record(5, 2, "canary"),
         record(6, 1, "delivered", "martanna@luz.example"),
         {**record(7, 1, "refused", "pepe@luz.example"), "cause": "refused", "reply": "554 5.7.1 Listed"},
+        {**record(9, 1, "delivered", "ines@xn--and-6ma2c.example"), "sender": ""},
         *({**record(8, 1, each, "nico@far.example"), "sender": "eva@luz.example"} for each in SENDING),
     ]
     lines = [json.dumps(each) + "\n" for each in records]
@@ -56,6 +57,11 @@ def test_merges_sources_chronologically(trace):
     assert trace("<marta@luz.example>") == ["delivered", "deferred", "left_quarantine", "queued"]
     assert trace("marta+news@luz.example") == ["delivered", "queued"]
     assert len(trace("outside.example")) == 6
+
+
+def test_accepts_a_unicode_domain(server, trace):
+    assert sorted(trace("<ines@ÑANDÚ.example>")) == sorted(trace("ñandú.example")) == ["delivered", "queued"]
+    assert "IDNA2008" in server.refuses("trace", "ines@☃.example")
 
 
 def test_shows_live_rejection(server, trace):

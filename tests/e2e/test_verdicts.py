@@ -348,8 +348,8 @@ def test_deferred_junk_is_not_queued(community):
     with postfix_rules(community["dnat"].server, "smtpd_sender_restrictions = reject_unknown_sender_domain"):
         for _ in range(5):
             assert same_reply(community, "dnat", "junk", unresolvable).startswith("450")
-            # Postfix folds the long s to an s.
-            folded = "EHLO x.example", "MAIL FROM:<> SMTPUTF8", "RCPT TO:<marta@cha\u017fquid.example>"
+            # Without brackets, the domain is not converted, but Postfix still folds the long s to an s.
+            folded = "EHLO x.example", "MAIL FROM:<> SMTPUTF8", "RCPT TO:marta@cha\u017fquid.example"
             assert smtp.converse(*folded, **connection)[-1].startswith("4")
         assert same_reply(community, "dnat", "honest", LEGITIMATE) == "250"
     assert "marta@" not in community.queue("ana")

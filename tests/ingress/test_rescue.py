@@ -124,7 +124,7 @@ def test_second_run_skips_copied_messages_even_if_deleted(home, start):
 
 
 def test_filters_by_recipient(home, start):
-    rescue = start("--json", "--to", "Luz@luz.test", "Maildir", waits=False)
+    rescue = start("--json", "--to", "Luz@\N{FULLWIDTH LATIN SMALL LETTER L}uz.test", "Maildir", waits=False)
     home.wait_for(is_listening=False)
     sandbox.wait_until("the port is open", lambda: sandbox.run("ss", "-Hlnt", "sport = :2525").stdout)
     relay = home.connect()

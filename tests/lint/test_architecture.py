@@ -49,6 +49,7 @@ PURE_SYMBOLS = re.compile(
     | (__)? str (n?casecmp|r?chr|n?cmp|n?cpy|c?spn|n?len|n?cat|n?dup|str|pbrk|chrnul) (_chk)?
     | (__)? stpcpy (_chk)?
     | (__)? v?snprintf (_chk)? | (__isoc23_)? strtoul | inet_ntop | inet_pton | ntoh[ls] | hton[ls]
+    | idn2_ (to_ascii_8z|free)
     | sodium_ (memzero|memcmp|is_zero|increment|bin2hex|hex2bin|base642bin)
     | crypto_ (?!.*(keypair|keygen|random|seal)) \w+""",
     re.VERBOSE,

@@ -13,8 +13,8 @@ from tests.support import sandbox
 from tests.support.build import CORES, SOURCE
 
 # Kernel and library headers borrowed from the host. glibc's headers must stay hidden.
-HOST_HEADERS = """asm asm-generic linux jansson*.h ldns lmdb.h microhttpd.h msgpack* openssl seccomp*.h
-    sodium* unbound.h uv uv.h""".split()
+HOST_HEADERS = """asm asm-generic linux idn2.h jansson*.h ldns lmdb.h microhttpd.h msgpack* openssl
+    seccomp*.h sodium* unbound.h uv uv.h""".split()
 
 
 @pytest.fixture(scope="module")

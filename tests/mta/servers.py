@@ -384,7 +384,7 @@ class Relay(Mta):
 
     def reload(self):
         """Returns when the old processes are gone."""
-        old = run("pgrep", "-x", "qmgr|smtpd", check=False).stdout.split()
+        old = run("pgrep", "-x", "qmgr|smtpd|spawn", check=False).stdout.split()
         run("systemctl", "reload", self.unit)
         wait_until("Postfix has reloaded", lambda: not any(os.path.exists(f"/proc/{pid}") for pid in old))
 

@@ -63,6 +63,13 @@ class TestOutboundRelay:
         assert session.rcpt(smtp.SENDER)[0] == code
         assert meshd.calls()[-1][:4] == ["policy", certificate.pin, "luz@luz.test", smtp.SENDER]
 
+    def test_converts_unicode_domains_before_any_check(self, meshd, session):
+        """Homes before 2.3 send them unconverted."""
+        session.mail("luz@straße.test", ["SMTPUTF8"])
+        assert session.rcpt("a@пример.рф")[0] == 250
+        assert meshd.calls()[-1][2:4] == ["luz@xn--strae-oqa.test", "a@xn--e1afmkfd.xn--p1ai"]
+        assert session.rcpt("a@１２７.０.０.１")[0] == 501
+
     @pytest.mark.parametrize("command", ["DATA", "BDAT 0 LAST"])
     def test_asks_again_before_the_message(self, meshd, session, command):
         session.mail("luz@luz.test")

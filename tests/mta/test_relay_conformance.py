@@ -299,6 +299,7 @@ class TestRelay:
     def test_reports_unrouted_domain_without_spawning_process(self, relay, home):
         """SPEC 8.7"""
         home.route("active")
+        relay.reload()  # ends the IDN filter's spawn(8) from earlier tests
         path = f"{servers.VAR}/tables/milter/deferred.sock"
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as meshd:
             meshd.bind(path)

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "proto/core_state.h"
 #include "tests/unit/support/cluster.h"
 
 enum { NEGATIVE_TTL_S = 900, TLSA_TTL_S = 300, MAX_AGE_S = 3000 };
@@ -335,19 +336,50 @@ static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **sta
 	assert_records("missing A, missing A, remove A, keep MX10");
 }
 
-static void internationalized_domain_keeps_its_old_mx(void **state)
+/* Moves the domain to our relays, and waits until its old MX could be deleted. */
+static void complete_move_of(const struct domain_name *domain)
 {
-	static const struct domain_name domain = {"xn--and-6ma2c.test"};
-
-	(void)state;
-	cluster.nodes[LUZ].settings.domains = &domain;
+	cluster.nodes[LUZ].settings.domains = domain;
 	hide_home();
 	options.is_moving = true;
 	publish(BOTH, 0);
 	cluster_run(120);
 	cluster_wait(NEGATIVE_TTL_S);
-	assert_records("keep MX10");
 	assert_code("ok");
+}
+
+static void assert_old_mx_is_kept(const char *note)
+{
+	assert_records("keep MX10");
+	struct dns_records records = core_view_dns_records(cluster.nodes[LUZ].core, &options);
+
+	for (unsigned i = 0; i < records.count; i++) {
+		if (records.list[i].state == DNS_STATE_KEEP)
+			assert_string_equal(records.list[i].note, note);
+	}
+	dns_records_fini(&records);
+}
+
+static void idn_keeps_its_old_mx_until_every_relay_converts(void **state)
+{
+	static const struct domain_name domain = {"xn--and-6ma2c.test"};
+
+	(void)state;
+	complete_move_of(&domain);
+	assert_records("remove MX10");
+	struct member *eva = members_find(&cluster.nodes[LUZ].core->members, cluster.nodes[EVA].person.key);
+
+	eva->card.converts_idns = false; /* as in a card from 2.2 */
+	assert_old_mx_is_kept("idn_old_relay");
+}
+
+static void emoji_domain_keeps_its_old_mx(void **state)
+{
+	static const struct domain_name domain = {"xn--ls8h.test"};
+
+	(void)state;
+	complete_move_of(&domain);
+	assert_old_mx_is_kept("idn");
 }
 
 static void tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail(void **state)
@@ -593,7 +625,8 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
 
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
-        RECORDS_TEST(internationalized_domain_keeps_its_old_mx),
+        RECORDS_TEST(idn_keeps_its_old_mx_until_every_relay_converts),
+        RECORDS_TEST(emoji_domain_keeps_its_old_mx),
         RECORDS_TEST(tie_at_preference_zero_is_fine_unless_the_old_mx_takes_mail),
         RECORDS_TEST(pins_are_required_only_with_dane), RECORDS_TEST(mx_waits_while_dane_is_unknown),
         RECORDS_TEST(relay_in_the_policy_needs_a_certificate_tlsa_and_consent),

@@ -166,6 +166,23 @@ static void rewrites_all_but_local_and_null_senders(void **state)
 	assert_reply("MAIL FROM:<a@else.test>\r\n", "451");
 }
 
+static void converts_unicode_domains(void **state)
+{
+	static const struct domain_name claimed[] = {{"strasse.test"}, {"xn--and-6ma2c.test"}};
+
+	(void)state;
+	start_logged_in();
+	settings.domains = claimed;
+	assert_reply("MAIL FROM:<a@straße.test>\r\n", "250");
+	assert_string_equal(session.smtp.envelope.sender, "postmaster@luz.test");
+	assert_reply("RSET\r\n", "250");
+	assert_reply("MAIL FROM:<Peña@ÑANDÚ.test> SMTPUTF8\r\n", "250");
+	assert_string_equal(session.smtp.envelope.sender, "Peña@xn--and-6ma2c.test");
+	feed("RCPT TO:<Иван@пример.рф>\r\n");
+	assert_int_equal(session.request, SUBMIT_RECIPIENT);
+	assert_string_equal(session.smtp.envelope.recipient, "Иван@xn--e1afmkfd.xn--p1ai");
+}
+
 static void transaction_follows_exit_replies(void **state)
 {
 	(void)state;
@@ -199,4 +216,5 @@ static void transaction_follows_exit_replies(void **state)
 
 UNIT_MAIN(T(a_password_is_one_long_printable_word), T(auth_requires_tls),
         T(invalid_login_gets_temporary_failure), T(limits_lines_before_login_and_errors_after),
-        T(rewrites_all_but_local_and_null_senders), T(transaction_follows_exit_replies))
+        T(rewrites_all_but_local_and_null_senders), T(converts_unicode_domains),
+        T(transaction_follows_exit_replies))

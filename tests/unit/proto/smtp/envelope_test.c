@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "proto/smtp/envelope.h"
+#include "proto/types/idn.h"
 
 static struct envelope envelope;
 
@@ -136,7 +137,7 @@ static void a_sender_with_a_control_character_is_harmful(void **state)
 static void utf8_is_left_to_the_server(void **state)
 {
 	(void)state;
-	assert_true(passes_as_recipient("<pe\303\261a@luz.test>") && mailbox_needs_utf8(envelope.recipient));
+	assert_true(passes_as_recipient("<pe\303\261a@luz.test>") && !text_is_ascii(envelope.recipient));
 	assert_true(passes_as_recipient("<\"pe\303\261a\"@luz.test>"));
 }
 
