@@ -3,7 +3,7 @@
  * Helpers shared by the fuzz targets. There is one target per source of untrusted input:
  *
  *   peer_fuzz.c    documents, handshakes, frames and messages from other members; the ingress, milter,
- *                  rescue server and smarthost port
+ *                  IDN filter, rescue server and smarthost port
  *   core_fuzz.c    all core inputs, in any order: messages, jobs, control socket, state DB
  *   server_fuzz.c  name servers, resolvers, probed SMTP servers, clients of the hidden primary
  *   local_fuzz.c   workers, drivers, files, meshd's responses to meshctl, browsers, pasted text

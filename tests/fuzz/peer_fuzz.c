@@ -7,6 +7,7 @@
 
 #include "proto/peer/session.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/idn.h"
 #include "tests/fuzz/ingress.h"
 #include "tests/fuzz/milter.h"
 #include "tests/fuzz/rescue.h"
@@ -205,6 +206,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'i', fuzz_ingress},     /* a relay's SMTP: paths, XFORWARD, DATA, canaries; the server's replies */
         {'e', fuzz_envelope},    /* only the sender-controlled parts of a session */
         {'l', fuzz_milter},      /* milter packets from Postfix, and ingress replies */
+        {'u', fuzz_idn_filter},  /* a sender's command with a Unicode domain */
         {'s', fuzz_smarthost},   /* a client of the smarthost port: STARTTLS, AUTH; an exit's replies */
         {'t', fuzz_smarthost_logged_in}, /* smarthost transactions after login */
         {'n', fuzz_rescue_server},       /* a relay's SMTP session with the rescue server */
