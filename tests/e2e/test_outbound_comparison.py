@@ -17,6 +17,7 @@ import pytest
 
 from tests.e2e import outbound_lab, outbound_setup
 from tests.e2e.outbound_lab import DKIM_KEY, SRS_SENDER
+from tests.package import idn
 from tests.support.community import RELAY_CONFIG, SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER as NICO
@@ -239,3 +240,20 @@ def test_an_exit_differs_only_as_documented(through_exit, is_own_vps):
 
 def test_no_bounce_was_quarantined(community, through_exit):
     assert not community.quarantine("luz")
+
+
+def test_sends_from_and_to_unicode_domains(community, through_exit, server):
+    """SPEC 9.11"""
+    luz, ana, external = community["luz"], community["ana"], community.external
+    label, receiver = community.status("luz")["mx_label"], "xn--e1afmkfd.xn--p1ai"
+    community.set_zone(idn.ASCII, f"@ MX 5 {label}\n{label} A {ana.public}")
+    community.set_zone("xn--p1ai", f"{receiver}. MX 10 mx.far.example.")
+    community.registrar.sh("systemctl restart unbound")
+    external.sh(f"postconf -e mydestination={receiver} && systemctl restart postfix")
+    luz.sh(f"meshctl domain add {idn.UNICODE}")
+    community.wait_for_output("ana", f"cat /var/lib/meshd/{NET}/tables/routes", f"{idn.ASCII} active")
+    sender, recipient = "marta@N\N{COMBINING TILDE}ANDÚ.example", "nico@ПРИМЕР.РФ"
+    if server == "exim":  # its sendmail command accepts only ASCII domains
+        sender, recipient = f"marta@{idn.ASCII}", f"nico@{receiver}"
+    message = idn.assert_arrives(luz, sender, recipient, external)
+    assert message.startswith(f"Return-Path: <marta@{idn.ASCII}>")

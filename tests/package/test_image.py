@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.package import idn
 from tests.package.member import SECONDS, ContainerMember, EximMember, ImageMember, Member, step
 from tests.support import dns_table, dnssec, sandbox
 from tests.support.build import SOURCE
@@ -214,6 +215,10 @@ class InFront:
         eva.type("meshctl restore eva.tar", "Backup restored")
         eva.type("meshctl setup relay", "Done.")
         world.mail.deliver("marta@eva.example", "marta@paz.example")
+
+    def test_relays_mail_for_the_unicode_spelling_of_a_domain(self, world, eva, paz):
+        idn.add_domain(world, paz, eva)
+        idn.assert_arrives(world.external, "nico@bücher.example", f"marta@{idn.UNICODE}", paz)
 
     def test_a_purge_stops_and_deletes_the_vpn_of_a_home(self, paz):
         assert paz.has_vpn()

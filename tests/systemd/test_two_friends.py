@@ -2,9 +2,11 @@
 """Runs the "Two friends" walkthrough in doc/getting-started.md on real terminals, with Debian's Postfix."""
 
 import re
+import unicodedata
 
 import pytest
 
+from tests.package import idn
 from tests.package.member import Member, step
 from tests.package.walkthrough import Walkthrough
 from tests.support.sandbox import wait_until
@@ -69,3 +71,14 @@ def test_the_last_step_spreads_mail_over_both_relays(story):
         member.type("meshctl check", "OK: mail is arriving")
         member.type(line, "nothing to change")
     assert story.executed == step("## Two friends")
+
+
+def test_mail_for_the_unicode_spelling_of_a_domain_arrives(story):
+    """SPEC 8.7"""
+    ana, luz = story["ana"], story["luz"]
+    idn.add_domain(story, luz, ana)
+    luz.sh("postconf -e smtputf8_enable=no && postfix reload")
+    ana.sh("systemctl stop meshd@mesh")
+    for domain in (idn.UNICODE, unicodedata.normalize("NFD", idn.UNICODE.upper())):
+        message = idn.assert_arrives(story.external, "nico@bücher.example", f"marta@{domain}", luz)
+        assert message.startswith("Return-Path: <nico@xn--bcher-kva.example>")
