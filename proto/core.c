@@ -228,6 +228,7 @@ void core_recv(struct core *core, struct timestamp now, uint32_t session, struct
 		if (input == PEER_INPUT_UP) {
 			gossip_on_peer_up(&core->gossip, &core->ctx, &core->members, peer);
 			core_refresh_member(core, peer->key); /* we may have missed its REFRESH */
+			reachability_on_peer_up(&core->reachability, &core->ctx, peer->key);
 		}
 		has_changed |= input == PEER_INPUT_UP || dispatch_message(core, peer, &message);
 	}

@@ -228,6 +228,12 @@ static void note_extent(struct alert *alert, const struct context *ctx, uint64_t
 	}
 }
 
+/* Returns the time allowed for retesting a symptom. A relay's next probe can be five minutes away. */
+static int64_t retest_ms(const struct alert *alert)
+{
+	return alert->code == FINDING_RELAY_UNREACHED ? ALERT_DELAY_S * 1000L : ALERT_REVEALED_MS;
+}
+
 static void note_failing(struct alerts *alerts, struct context *ctx, const struct alert_subject *subject)
 {
 	struct alert *alert = alert_for(alerts, subject);
@@ -239,15 +245,16 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 		alert->audience = AUDIENCE_NOBODY;
 	}
 	/* A symptom often outlasts the cause that hid it, so give it time to clear. */
-	if (is_hidden(alert) && !is_raised(alert) && !is_first_outage(alerts, alert) &&
+	if (alert->hidden_ms != 0 && !is_raised(alert) && !is_first_outage(alerts, alert) &&
 	        alert->reveals++ < ALERT_REVEALS_MAX)
-		alert->quiet_until_ms = ctx->now.mono_ms + ALERT_REVEALED_MS;
+		alert->quiet_until_ms = ctx->now.mono_ms + retest_ms(alert);
 	if (alert->paused_s != 0 && alert->paused_s <= now_s(ctx) && alert->failing_ms != 0) {
 		alert->since_s += now_s(ctx) - alert->paused_s;
 		alert->has_relapsed = true;
 	}
 	note_extent(alert, ctx, subject->extent);
 	alert->condition = CONDITION_FAILING;
+	alert->hidden_ms = 0;
 	alert->paused_s = 0;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
 	if (alert->sent_s > now_s(ctx)) /* the clock was set back */
@@ -392,7 +399,7 @@ static bool is_warning_hidden(const struct alert *alert, const struct context *c
 static void note_hidden(struct alert *alert, const struct context *ctx)
 {
 	if (!is_hidden(alert))
-		alert->hidden_ms = ctx->now.mono_ms;
+		alert->hidden_ms = max_ms(ctx->now.mono_ms, 1);
 	alert->condition = CONDITION_HIDDEN;
 	alert->paused_s = 0;
 }

@@ -79,7 +79,7 @@ struct alert {
 	enum finding_code code; /* FINDING_NONE if this version does not know the cause */
 	enum alert_condition condition;
 	int64_t failing_ms;     /* when it was last FAILING (monotonic); 0 if not since startup */
-	int64_t hidden_ms;      /* since when it has been HIDDEN (monotonic) */
+	int64_t hidden_ms;      /* when it became HIDDEN (monotonic); 0 if not since it was FAILING */
 	uint64_t paused_s;      /* since when it has been ABSENT (Unix time), or 0 */
 	unsigned reveals;       /* how often it has gone from HIDDEN back to FAILING */
 	bool has_relapsed;      /* it has gone from ABSENT back to FAILING */

@@ -240,6 +240,25 @@ void reachability_run(struct reachability *reachability, struct context *ctx, co
 	list_reached(reachability, members);
 }
 
+void reachability_on_peer_up(
+        struct reachability *reachability, const struct context *ctx, const uint8_t key[KEY_SIZE])
+{
+	struct probe_target *target = find_target(reachability, key);
+
+	if (target == NULL || is_publisher(ctx))
+		return;
+	for (enum family family = 0; family < FAMILIES; family++) {
+		struct probe_result *result = &target->results[family];
+		struct probe_name name = name_of(target, family);
+
+		if (result->failing_ms == 0)
+			continue;
+		result->reconnected_ms = ctx->now.mono_ms;
+		task_schedule(ctx, JOB_RELAY_PROBE, bytes_of(&name, sizeof name),
+		        max_ms(ctx->now.mono_ms, result->probed_ms + RETRY_MIN_MS));
+	}
+}
+
 void reachability_refresh(struct reachability *reachability, const struct context *ctx)
 {
 	for (unsigned i = 0; i < reachability->target_count; i++) {
@@ -320,7 +339,8 @@ static void schedule_next_probe(
 		        now_ms + (is_dynamic ? DYNAMIC_INTERVAL_MS : PUBLISHER_INTERVAL_MS));
 	if (result->failing_ms != 0) {
 		task_schedule(ctx, JOB_RELAY_PROBE, subject,
-		        now_ms + RETRY_MIN_MS + (now_ms - result->failing_ms) / 4);
+		        now_ms + RETRY_MIN_MS +
+		                (now_ms - max_ms(result->failing_ms, result->reconnected_ms)) / 4);
 		result->pool_index++; /* the relay may know only one of our pools */
 	}
 }

@@ -36,6 +36,7 @@ struct probe_result {
 	enum relay_probe_status status; /* result of the latest completed probe */
 	struct reason reason;           /* why that probe failed, if it did */
 	int64_t failing_ms;             /* when the current run of failures began */
+	int64_t reconnected_ms;         /* when the relay's session last came up during those failures */
 	enum reach reach;               /* conclusion from all probes so far */
 	bool was_reached;               /* at least one probe succeeded */
 };
@@ -77,6 +78,10 @@ bool reachability_prepare(struct reachability *reachability, const struct contex
 /* Stores the result of JOB_RELAY_PROBE. */
 void reachability_on_result(struct reachability *reachability, struct context *ctx,
         const struct members *members, struct bytes subject, const struct job_result *job);
+
+/* Restarts the backoff of failing probes when a friend's session comes up. A publisher keeps its schedule. */
+void reachability_on_peer_up(
+        struct reachability *reachability, const struct context *ctx, const uint8_t key[KEY_SIZE]);
 
 /* Makes all probes due. */
 void reachability_refresh(struct reachability *reachability, const struct context *ctx);

@@ -611,6 +611,21 @@ static void a_problem_is_new_only_if_it_was_hidden_for_a_whole_day(void **state)
 	}
 }
 
+/* The friend's session returns first, then its canary, and only later the probe of its public address. */
+static void a_returning_relay_gets_time_for_its_next_probe(void **state)
+{
+	(void)state;
+	warn(FINDING_RELAY_UNREACHED);
+	warnings = (struct warnings){.list = &warning, .hidden_count = 1};
+	assert_int_equal(run_after(2 * DELAY_MS, JOB_OK), NOTHING);
+	warnings.hidden_count = 0;
+	domains[0].stages[STAGE_REACHABILITY] = (struct evidence){EVIDENCE_VERIFIED, ctx.now.mono_ms};
+	assert_int_equal(run_after(1000, JOB_OK), NOTHING);
+	warn(FINDING_RELAY_UNREACHED);
+	assert_int_equal(run_after(DELAY_MS - 1, JOB_OK), NOTHING);
+	assert_int_equal(run_after(1, JOB_OK), ALERT);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(removing_a_broken_domain_ends_its_alert), TEST(losing_yet_another_relay_alerts_again),
@@ -634,4 +649,5 @@ UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(a_broken_command_is_tested_without_delaying_alerts),
         TEST(a_recovery_notice_goes_only_where_the_alert_went),
         TEST(a_flapping_cause_cannot_postpone_an_alert_forever),
-        TEST(a_domain_in_setup_does_not_hold_back_a_recovery))
+        TEST(a_domain_in_setup_does_not_hold_back_a_recovery),
+        TEST(a_returning_relay_gets_time_for_its_next_probe))

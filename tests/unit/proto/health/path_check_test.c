@@ -481,6 +481,23 @@ static void new_home_is_unverified_while_relay_holds_earlier_mail(void **state)
 	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_VERIFIED);
 }
 
+static void probes_a_returning_relay_promptly(void **state)
+{
+	struct node *relay = &cluster.nodes[EVA];
+
+	(void)state;
+	relay->mta_is_down = true;
+	cluster_wait(1800);
+	cluster_run(5); /* the next probe is now five minutes away */
+	cluster_restart(EVA);
+	cluster_wait(20); /* Postfix starts after meshd */
+	unsigned changes = cluster.nodes[LUZ].events[EVENT_PROBE_CHANGED];
+
+	relay->mta_is_down = false;
+	cluster_wait(30);
+	assert_true(cluster.nodes[LUZ].events[EVENT_PROBE_CHANGED] > changes);
+}
+
 UNIT_MAIN(CLUSTER_TEST(new_home_is_unverified_while_relay_holds_earlier_mail),
         CLUSTER_TEST(friend_needs_consent_to_be_relay),
         CLUSTER_TEST(ns_is_removable_only_if_another_server_is_correct),
@@ -510,4 +527,5 @@ UNIT_MAIN(CLUSTER_TEST(new_home_is_unverified_while_relay_holds_earlier_mail),
         CLUSTER_TEST(reports_name_server_with_bogus_address),
         CLUSTER_TEST(confirms_each_wrong_answer_after_90_seconds),
         CLUSTER_TEST(does_not_suggest_mx_if_all_relays_are_wrong_hosts),
-        CLUSTER_TEST(a_diagnosis_is_logged_once_and_keeps_its_age))
+        CLUSTER_TEST(a_diagnosis_is_logged_once_and_keeps_its_age),
+        CLUSTER_TEST(probes_a_returning_relay_promptly))
