@@ -347,11 +347,12 @@ void core_set_network(struct core *core, struct timestamp now, const struct netw
 enum outbound_verdict core_outbound_check(
         struct core *core, struct timestamp now, const struct outbound_request *request)
 {
-	const struct outbound_policy_inputs inputs = {&core->members, &core->routes, &core->queue};
-	enum outbound_verdict verdict;
-
 	core->ctx.now = now;
-	verdict = outbound_policy_check(&core->outbound_policy, &core->ctx, &inputs, request);
+	const struct outbound_policy_inputs inputs = {
+	        &core->members, &core->routes, &core->queue, delegation_lasting_failure(&core->ctx)};
+	enum outbound_verdict verdict =
+	        outbound_policy_check(&core->outbound_policy, &core->ctx, &inputs, request);
+
 	core_run_all(core);
 	return verdict;
 }

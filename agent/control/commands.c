@@ -200,6 +200,7 @@ static json_t *run_policy(struct agent *agent, const struct call *call)
 	        [OUTBOUND_OVER_QUOTA] = "over_quota",
 	        [OUTBOUND_OTHER_PATH] = "other_path",
 	        [OUTBOUND_PORT_BLOCKED] = "port_blocked",
+	        [OUTBOUND_NO_RESOLVER] = "no_resolver",
 	};
 	uint8_t pin[PIN_SIZE];
 	bool has_pin = field_hex(text_bytes(call->arguments[0]), pin, PIN_SIZE);

@@ -22,7 +22,6 @@
 
 enum {
 	STANDING_MS = 3600 * 1000,     /* by then, every test has shown the symptoms of a fault */
-	RESOLVER_GRACE_MS = 30000,     /* warn only after several lookups have failed, at 5 s each */
 	OWN_ADDRESS_GRACE_MS = 45000,  /* time for friends' VPN monitors to report our public address */
 	FRIEND_REQUESTS_EXAMINED = 64, /* more than are shown, because silent requesters are skipped */
 };
@@ -129,15 +128,15 @@ static void check_alerts(struct warning_scan *scan)
  */
 static void check_resolver(struct warning_scan *scan)
 {
-	const struct observation *seen = task_get(scan->ctx, JOB_DELEGATION, NO_SUBJECT);
+	const struct reason *reason = delegation_lasting_failure(scan->ctx);
 
-	if (!scan_is_older_than(scan, seen->failing_ms, RESOLVER_GRACE_MS))
+	if (reason == NULL)
 		return;
-	if (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
-	        seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER)
-		warning_add(scan, FINDING_RESOLVER_DOWN, NULL, seen->reason);
+	if (reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
+	        reason->failure == FAILURE_NO_CONFIGURED_RESOLVER)
+		warning_add(scan, FINDING_RESOLVER_DOWN, NULL, reason);
 	else
-		warning_put(scan, finding_pending("resolver", seen->reason))->found_in = STAGE_NONE;
+		warning_put(scan, finding_pending("resolver", reason))->found_in = STAGE_NONE;
 }
 
 static void check_daemon(struct warning_scan *scan)

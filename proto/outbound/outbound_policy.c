@@ -150,6 +150,7 @@ static void log_deferral(struct context *ctx, const struct member *client, enum 
 	        [OUTBOUND_BOUNCE_LIMIT] = "bounce-limit",
 	        [OUTBOUND_OVER_QUOTA] = "over-quota",
 	        [OUTBOUND_PORT_BLOCKED] = "port-blocked",
+	        [OUTBOUND_NO_RESOLVER] = "no-resolver",
 	};
 
 	context_event(ctx, &(struct event){.code = EVENT_OUTBOUND_DEFERRED,
@@ -248,6 +249,12 @@ enum bounce_helo outbound_policy_bounce_helo(
 	return BOUNCE_HELO_LITERAL;
 }
 
+/* Returns true if the MTA cannot look up any MX. It does not use the resolvers in meshd.conf. */
+static bool lacks_resolver(const struct outbound_policy_inputs *inputs)
+{
+	return inputs->dns_failure != NULL && inputs->dns_failure->failure == FAILURE_NO_SYSTEM_RESOLVER;
+}
+
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
         const struct outbound_policy_inputs *inputs, const struct outbound_request *request)
 {
@@ -263,6 +270,8 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 		charge(policy, ctx, client, request);
 		return OUTBOUND_OK;
 	}
+	if (verdict == OUTBOUND_OK && lacks_resolver(inputs))
+		verdict = OUTBOUND_NO_RESOLVER;
 	if (verdict == OUTBOUND_OK && !is_probe &&
 	        exit_port_test_if_needed(&policy->port, ctx, mail_address_domain(request->recipient).text))
 		return OUTBOUND_TESTING;

@@ -6,7 +6,7 @@
  *
  * The client must present a TLS key pinned in a friend's card, the sender's domain must be routed to that
  * friend, and the friend must be within its daily limit and queue quota. Nothing is accepted while outgoing
- * port 25 is blocked.
+ * port 25 is blocked or the system's resolver is down.
  *
  * The null sender is only allowed if the operator opts in. Anyone can provoke bounces and forwards from a
  * friend's server, so together they get half of the limit and of the quota. Alerts may slightly exceed the
@@ -31,6 +31,7 @@ struct outbound_policy_inputs {
 	const struct members *members;
 	const struct routes *routes;
 	const struct queue_monitor *queue;
+	const struct reason *dns_failure; /* why our DNS lookups keep failing, or NULL */
 };
 
 /* Zero-initialize before use. */

@@ -30,6 +30,7 @@ enum outbound_verdict {
 	OUTBOUND_OVER_QUOTA,          /* the friend's deferred outbound mail has reached its queue quota */
 	OUTBOUND_OTHER_PATH,          /* needs a different transport than earlier recipients */
 	OUTBOUND_PORT_BLOCKED,        /* our outgoing port 25 is blocked */
+	OUTBOUND_NO_RESOLVER,         /* the system's resolver keeps failing */
 	OUTBOUND_VERDICTS
 };
 

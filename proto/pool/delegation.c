@@ -250,3 +250,11 @@ bool delegation_on_result(struct delegation *delegation, struct context *ctx, co
 		task_schedule(ctx, JOB_DELEGATION, NO_SUBJECT, now_ms + FAILING_POLL_INTERVAL_MS);
 	return !reason_is_set(&delegation->reason);
 }
+
+const struct reason *delegation_lasting_failure(const struct context *ctx)
+{
+	enum { GRACE_MS = 30000 }; /* several lookups, at 5 s each */
+	const struct observation *seen = task_get(ctx, JOB_DELEGATION, NO_SUBJECT);
+
+	return seen->failures > 1 && ctx->now.mono_ms > seen->failing_ms + GRACE_MS ? seen->reason : NULL;
+}

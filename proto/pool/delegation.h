@@ -84,3 +84,9 @@ unsigned delegation_count_answers(const struct delegation *delegation, const str
 
 /* Returns `publishers` as a byte range. */
 struct bytes delegation_publishers(const struct delegation *delegation);
+
+/*
+ * Returns why the lookup has been failing for half a minute, or NULL if it has not. The lookup starts with a
+ * test of the resolver, so this is also how a dead resolver is detected. Valid until the next result.
+ */
+const struct reason *delegation_lasting_failure(const struct context *ctx);

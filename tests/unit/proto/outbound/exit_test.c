@@ -9,10 +9,12 @@
 
 static struct exit_port_result port;
 static struct exit_names_result names;
+static enum failure resolver_failure;
 
 static void answer_tests(enum node_index node, struct job_result *result)
 {
-	(void)node;
+	if (result->type == JOB_DELEGATION && node == EVA && resolver_failure != FAILURE_NONE)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(resolver_failure));
 	if (result->type == JOB_EXIT_PORT)
 		result->exit_port = port;
 	if (result->type == JOB_EXIT_NAMES)
@@ -82,6 +84,33 @@ static void an_exit_warns_of_a_blocked_port_and_of_a_wrong_name(void **state)
 	assert_null(cluster_warning(EVA, FINDING_EXIT_NAME_WRONG));
 }
 
+static enum outbound_verdict verdict_after(enum failure failure, int64_t seconds)
+{
+	const struct outbound_request request = {.pin = cluster.nodes[LUZ].settings.ingress.pins[0],
+	        .sender = "mesh-probe@luz.test",
+	        .recipient = "x@far.test",
+	        .helo_name = "",
+	        .earlier_recipient = ""};
+
+	resolver_failure = failure;
+	cluster_run(seconds);
+	return core_outbound_check(cluster.nodes[EVA].core, cluster.now, &request);
+}
+
+/* SPEC 8.15 */
+static void an_exit_defers_while_the_system_resolver_stays_down(void **state)
+{
+	(void)state;
+	port.port = EXIT_PORT_OPEN;
+	set_limit(5);
+	assert_int_equal(verdict_after(FAILURE_NO_SYSTEM_RESOLVER, 20), OUTBOUND_OK);
+	assert_int_equal(verdict_after(FAILURE_NO_SYSTEM_RESOLVER, 30), OUTBOUND_NO_RESOLVER);
+	assert_int_equal(report_at(LUZ)->port, EXIT_PORT_OPEN);
+	assert_int_equal(verdict_after(FAILURE_NO_CONFIGURED_RESOLVER, 60), OUTBOUND_OK);
+	assert_int_equal(verdict_after(FAILURE_NONE, 10), OUTBOUND_OK);
+}
+
 UNIT_MAIN(CLUSTER_TEST(exit_reports_only_to_members_that_select_it),
         CLUSTER_TEST(report_expires_unless_refreshed),
-        CLUSTER_TEST(an_exit_warns_of_a_blocked_port_and_of_a_wrong_name))
+        CLUSTER_TEST(an_exit_warns_of_a_blocked_port_and_of_a_wrong_name),
+        CLUSTER_TEST(an_exit_defers_while_the_system_resolver_stays_down))
