@@ -30,6 +30,7 @@ struct ingress_status ingress_status_persistent(const struct ingress_status *sta
 	        .streaks.waiting = status->streaks.waiting,
 	        .size_limit = status->size_limit,
 	        .kept_last_s = status->kept_last_s,
+	        .kept_quarantined = status->kept_quarantined,
 	        .accepts_ipv6 = status->accepts_ipv6,
 	        .proxy_refusals = status->proxy_refusals,
 	        .smarthost = status->smarthost,

@@ -95,5 +95,7 @@ json_t *json_delivered_backlog(const struct core *core)
 	object = tally_object(&tally);
 	if (tally.messages > 0)
 		set_integer(object, "age_s", max_ms(now_s - status->kept_last_s, 0));
+	if (tally.messages > 0 && status->kept_quarantined > 0)
+		set_count(object, "quarantined", status->kept_quarantined);
 	return object;
 }

@@ -168,14 +168,14 @@ void records_log(struct ingress *ingress, const struct message_record *record)
 	free(line);
 }
 
-void records_count(
-        struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned backlog_recipients)
+void records_count(struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s,
+        unsigned backlog_recipients, unsigned quarantined)
 {
 	struct relay_count *count = get_count(&ingress->status, relay, now_s);
 
 	count->messages++;
 	for (unsigned i = 0; i < backlog_recipients; i++)
-		backlog_record(&ingress->status, count, now_s);
+		backlog_record(&ingress->status, count, i < quarantined, now_s);
 	ingress->is_status_dirty = true;
 }
 

@@ -20,10 +20,10 @@ void records_log(struct ingress *ingress, const struct message_record *record);
 
 /*
  * Counts one delivered or quarantined message. `backlog_recipients` is its recipient count if it came from
- * the relay's queue, otherwise 0.
+ * the relay's queue, otherwise 0. `quarantined` is the number of recipients whose copy was quarantined.
  */
-void records_count(
-        struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s, unsigned backlog_recipients);
+void records_count(struct ingress *ingress, const uint8_t relay[KEY_SIZE], int64_t now_s,
+        unsigned backlog_recipients, unsigned quarantined);
 
 /*
  * Logs a canary and reports it to meshd through the status, unless its token is forged or replayed. Canaries

@@ -186,7 +186,8 @@ static void accept_request(struct transaction *transaction)
 		public_clients_record(&ingress->status.public_clients, ingress->settings, transaction->relay,
 		        origin, time(NULL));
 		records_count(ingress, transaction->relay->key, time(NULL),
-		        origin->is_live || is_bounce ? 0 : transaction->stored_count);
+		        origin->is_live || is_bounce ? 0 : transaction->stored_count,
+		        is_stored ? transaction->to_quarantine.count : 0);
 	}
 	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }

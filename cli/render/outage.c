@@ -40,7 +40,7 @@ struct outage_sentence waiting_sentence(const json_t *view)
 struct outage_sentence backlog_sentence(const json_t *view)
 {
 	const json_t *kept = field_object(view, "kept");
-	long long count = field_integer(kept, "messages");
+	long long count = field_integer(kept, "messages") - field_integer(kept, "quarantined");
 	struct outage_sentence sentence = {""};
 
 	if (count > 0)

@@ -9,13 +9,16 @@ static bool is_within(const struct ingress_status *status, int64_t now_s, int64_
 	return status->kept_last_s >= now_s - limit_s && status->kept_last_s <= now_s + limit_s;
 }
 
-void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s)
+void backlog_record(
+        struct ingress_status *status, struct relay_count *count, bool is_quarantined, int64_t now_s)
 {
 	if (!is_within(status, now_s, BACKLOG_GAP_S)) {
 		for (unsigned i = 0; i < status->count_count; i++)
 			status->counts[i].kept = 0;
+		status->kept_quarantined = 0;
 	}
 	count->kept++;
+	status->kept_quarantined += is_quarantined;
 	status->kept_last_s = now_s;
 }
 

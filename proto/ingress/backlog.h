@@ -18,8 +18,9 @@ enum {
 	BACKLOG_DISPLAY_S = 24 * 3600 /* how long a burst is reported after its last message */
 };
 
-/* Counts a message delivered from a relay's queue. `count` is that relay's entry in `status`. */
-void backlog_record(struct ingress_status *status, struct relay_count *count, int64_t now_s);
+/* Counts a message received from a relay's queue. `count` is that relay's entry in `status`. */
+void backlog_record(
+        struct ingress_status *status, struct relay_count *count, bool is_quarantined, int64_t now_s);
 
 /* Returns how many messages `relay` delivered in the latest burst, or 0 if the burst is too old. */
 uint64_t backlog_delivered_count(

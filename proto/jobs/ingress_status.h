@@ -156,6 +156,7 @@ struct ingress_status {
 	uint64_t quarantine_count, quarantine_bytes;
 	int64_t quarantine_newest_s; /* Unix time of the newest quarantined message, or 0 */
 	int64_t kept_last_s;         /* when queued mail last arrived from a relay (Unix time), or 0 */
+	uint64_t kept_quarantined;   /* how much of the latest backlog was quarantined, from all relays */
 	struct relay_count *counts;  /* covers the last RELAY_COUNT_DAYS; grown by array_add() */
 	unsigned count_count;
 	struct canary_arrival *canaries; /* recent arrivals, unordered; grown by array_add() */

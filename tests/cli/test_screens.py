@@ -204,6 +204,8 @@ def test_outage_promises_only_a_known_queue_lifetime(render, change, promise):
 def test_delivered_backlog_is_shown_alongside_a_diagnosis(render):
     status = {**status_with(load("findings")[0]), "kept": {"messages": 12, "relays": [{"name": "ana"}]}}
     assert "delivered 12 queued messages" in render("status", status)
+    partly_quarantined = {**status, "kept": {**status["kept"], "quarantined": 10}}
+    assert "delivered 2 queued messages" in render("status", partly_quarantined)
 
 
 def test_peer_text_is_always_quoted(render):

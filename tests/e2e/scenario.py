@@ -278,9 +278,10 @@ def wait_until_luz_reads(community, field, alert, sentence):
         """The count may include a canary or an earlier message that was briefly queued."""
         mail = community.status("luz")[field]
         assert queued <= mail["messages"] < 2 * queued, mail
+        count = mail["messages"] - mail.get("quarantined", 0)
         names = " and ".join(relay["name"] for relay in mail["relays"])
         for text in (luz.sh("meshctl status"), luz.sh(f"meshctl alert {alert} {LUZ}"), page(luz)):
-            assert "ana" in names and sentence.format(mail["messages"], names) in text, text
+            assert "ana" in names and sentence.format(count, names) in text, text
         return True
 
     wait_until(f"luz reads {sentence!r}", is_shown, SECONDS)

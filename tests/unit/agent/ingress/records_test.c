@@ -63,7 +63,7 @@ static void log_message(int64_t time_s, const char *sender, const uint8_t *relay
 
 	records_log(&ingress, &record);
 	if (outcome == OUTCOME_DELIVERED || outcome == OUTCOME_QUARANTINED)
-		records_count(&ingress, relay, time_s, 0);
+		records_count(&ingress, relay, time_s, 0, 0);
 }
 
 static void note_sender(void *context, const struct message_record *record)

@@ -14,9 +14,9 @@ static void record_three_messages(void)
 	for (unsigned i = 0; i < COUNTS; i++)
 		counts[i] = (struct relay_count){.key = {i == ROSA ? 2 : 1}};
 	status = (struct ingress_status){.counts = counts, .count_count = COUNTS};
-	backlog_record(&status, &counts[ANA_YESTERDAY], NOW_S - 14400);
-	backlog_record(&status, &counts[ROSA], NOW_S - 7200);
-	backlog_record(&status, &counts[ANA], NOW_S);
+	backlog_record(&status, &counts[ANA_YESTERDAY], false, NOW_S - 14400);
+	backlog_record(&status, &counts[ROSA], false, NOW_S - 7200);
+	backlog_record(&status, &counts[ANA], false, NOW_S);
 }
 
 static void counts_backlog_per_relay_and_reports_it_for_a_day(void **state)
@@ -33,7 +33,7 @@ static void long_gap_resets_all_counts(void **state)
 {
 	(void)state;
 	record_three_messages();
-	backlog_record(&status, &counts[ROSA], NOW_S + 7201);
+	backlog_record(&status, &counts[ROSA], false, NOW_S + 7201);
 	assert_int_equal(backlog_delivered_count(&status, counts[ANA].key, NOW_S + 7201), 0);
 	assert_int_equal(backlog_delivered_count(&status, counts[ROSA].key, NOW_S + 7201), 1);
 }
