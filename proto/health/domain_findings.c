@@ -288,6 +288,31 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	return false;
 }
 
+static bool is_known_down(const struct health_inputs *inputs, const struct audited_host *host)
+{
+	/* If we cannot reach any relay either, our provider probably blocks outgoing port 25. */
+	return host->status == MX_HOST_UNREACHABLE &&
+	       (host->address_count == 0 || !reachability_all_failed(inputs->reachability));
+}
+
+bool domain_uses_relays_as_backup(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, domain);
+
+	for (unsigned i = 0; mx != NULL && i < mx->preferred_count; i++) {
+		const struct audited_host *host = audit_find_host(audit_of(inputs, domain), mx->preferred[i]);
+
+		/* The audit skips names in the pool, which are all relays. */
+		if (host == NULL || points_to_relays(inputs, host) ||
+		        (host->status == MX_HOST_OURS && ctx->settings->relay))
+			return false;
+		if (!is_known_down(inputs, host))
+			return true;
+	}
+	return false;
+}
+
 struct domain_name domain_own_host(const struct context *ctx, const char *parent)
 {
 	struct domain_name host;

@@ -67,6 +67,10 @@ bool domain_host_is_proxied(const struct audited_host *host);
 /* Returns true if MX host `name` is not this server and resolves only to our relays. */
 bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *domain, const char *name);
 
+/* Returns true if senders first try an MX host that bypasses our relays and is not known to be down. */
+bool domain_uses_relays_as_backup(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
 /* Returns true if the latest audit of `domain` got no answer from its name servers or from our resolver. */
 bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain);
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "proto/health/domain_findings.h"
 #include "proto/ingress/failure_streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
@@ -127,13 +128,45 @@ static struct finding find_streak(const struct home_facts *facts, unsigned defer
 	return plain_finding(FINDING_NONE);
 }
 
+/*
+ * Returns the streaks without the senders that reached a backup MX. A backup gets spam and the retries of
+ * what the server has deferred, but none of the mail that it accepts.
+ */
+static struct streaks without_backup_mail(const struct context *ctx, const struct health_inputs *inputs)
+{
+	struct streaks streaks = inputs->ingress->status.streaks;
+
+	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
+		if (domain_uses_relays_as_backup(ctx, inputs, ctx->settings->domains[i].text))
+			failure_streaks_drop_senders(&streaks, ctx->settings->domains[i].text);
+	}
+	return streaks;
+}
+
+/* Returns a warning if the server has been deferring the retries of several senders for hours. */
+static struct finding find_stuck_retries(const struct context *ctx, const struct health_inputs *inputs)
+{
+	int64_t now_s = ctx->now.wall_ms / 1000;
+
+	if (failure_streaks_stuck_senders(&inputs->ingress->status.streaks, now_s) == 0)
+		return plain_finding(FINDING_NONE); /* avoids a pass over all domains */
+	struct streaks streaks = without_backup_mail(ctx, inputs);
+	unsigned senders = failure_streaks_stuck_senders(&streaks, now_s);
+
+	if (senders < STUCK_SENDERS_THRESHOLD)
+		return plain_finding(FINDING_NONE);
+	return finding_with_detail(
+	        finding_with_reason(FINDING_MTA_DEFERS, &streaks.deferred.reason, senders), "retries");
+}
+
 /* Any sender can provoke deferrals and rejections, so a streak never marks the domain as broken. */
 static struct finding diagnose_streaks(const struct home_facts *facts)
 {
-	unsigned stuck = failure_streaks_stuck_senders(&facts->report->streaks, facts->now_s);
-	unsigned deferrals = stuck >= STUCK_SENDERS_THRESHOLD ? 1 : STREAK_UNTESTED_THRESHOLD;
+	if (domain_uses_relays_as_backup(facts->ctx, facts->inputs, facts->domain))
+		return plain_finding(FINDING_NONE);
+	bool is_stuck = find_stuck_retries(facts->ctx, facts->inputs).code != FINDING_NONE;
 
-	return find_streak(facts, deferrals, STREAK_UNTESTED_THRESHOLD);
+	return find_streak(facts, is_stuck ? 1 : STREAK_UNTESTED_THRESHOLD, STREAK_UNTESTED_THRESHOLD);
 }
 
 /* Tests for a mailbox status (4.2.x), such as "mailbox full". */
@@ -291,12 +324,10 @@ static void warn(struct warning_scan *scan, const struct home_facts *facts, stru
 
 static void check_retries(struct warning_scan *scan)
 {
-	const struct streaks *streaks = &scan->inputs->ingress->status.streaks;
-	unsigned senders = failure_streaks_stuck_senders(streaks, scan->ctx->now.wall_ms / 1000);
-	struct finding finding = finding_with_reason(FINDING_MTA_DEFERS, &streaks->deferred.reason, senders);
+	struct finding finding = find_stuck_retries(scan->ctx, scan->inputs);
 
-	if (senders >= STUCK_SENDERS_THRESHOLD && scan->settings->domain_count > 0)
-		warning_put(scan, finding_with_detail(finding, "retries"));
+	if (finding.code != FINDING_NONE && scan->settings->domain_count > 0)
+		warning_put(scan, finding);
 }
 
 void home_warnings_add(struct warning_scan *scan)

@@ -57,6 +57,7 @@ static void record_attempt(
 	const struct address *client = &envelope->origin.address;
 	uint32_t sender = hash_add(0, text_bytes(envelope->sender));
 	uint32_t hash = hash_add(sender, text_bytes(envelope->recipient));
+	uint32_t domain = hash_add(0, text_bytes(envelope->domain));
 	struct waiting_message *message;
 
 	/* Greylisting at RCPT starts over whenever a large provider retries from another address. */
@@ -66,12 +67,13 @@ static void record_attempt(
 		message = &waiting->entries[i];
 		if (message->envelope == hash && !is_abandoned(message, now_s)) {
 			message->last_s = now_s;
+			message->domain = domain; /* 2.2 did not save it */
 			return;
 		}
 	}
 	message = take_slot(waiting, now_s);
 	if (message != NULL)
-		*message = (struct waiting_message){sender, hash, now_s, now_s};
+		*message = (struct waiting_message){sender, hash, domain, now_s, now_s};
 }
 
 void failure_streaks_record(struct streaks *streaks, const struct envelope *envelope,
@@ -84,6 +86,17 @@ void failure_streaks_record(struct streaks *streaks, const struct envelope *enve
 		record_attempt(&streaks->waiting, envelope, result->step == STEP_MESSAGE, now_s);
 	} else if (!result->is_unknown_user) {
 		extend(&streaks->refused, result, now_s);
+	}
+}
+
+void failure_streaks_drop_senders(struct streaks *streaks, const char *domain)
+{
+	uint32_t hash = hash_add(0, text_bytes(domain));
+	struct waiting_messages *waiting = &streaks->waiting;
+
+	for (unsigned i = waiting->count; i-- > 0;) {
+		if (waiting->entries[i].domain == hash)
+			waiting->entries[i] = waiting->entries[--waiting->count];
 	}
 }
 

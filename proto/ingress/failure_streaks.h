@@ -25,6 +25,9 @@ enum {
 void failure_streaks_record(struct streaks *streaks, const struct envelope *envelope,
         const struct exchange_result *result, int64_t now_s);
 
+/* Forgets the senders whose mail was for `domain`. */
+void failure_streaks_drop_senders(struct streaks *streaks, const char *domain);
+
 /* Counts the senders that have been retrying for RETRY_STUCK_S while the server accepted nothing. */
 unsigned failure_streaks_stuck_senders(const struct streaks *streaks, int64_t now_s);
 

@@ -65,6 +65,7 @@ static const struct field waiting_message_fields[] = {
         FIELD(FIELD_UINT, struct waiting_message, envelope, UINT32_MAX),
         FIELD(FIELD_UINT, struct waiting_message, first_s, INT64_MAX),
         FIELD(FIELD_UINT, struct waiting_message, last_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct waiting_message, domain, UINT32_MAX, .is_appended = true),
 };
 static const struct schema waiting_message_schema = {SCHEMA(struct waiting_message, waiting_message_fields)};
 

@@ -98,8 +98,8 @@ struct message_times {
 /* A sample of the messages that the server has deferred, for recognizing their retries. */
 struct waiting_messages {
 	struct waiting_message {
-		uint32_t sender, envelope; /* hashes */
-		int64_t first_s, last_s;   /* Unix time of the first and latest attempts */
+		uint32_t sender, envelope, domain; /* hashes; `domain` is the recipient's */
+		int64_t first_s, last_s;           /* Unix time of the first and latest attempts */
 	} entries[WAITING_MESSAGES_MAX];
 	unsigned count;
 };

@@ -286,6 +286,50 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 }
 
+/* Records the server's reply to a message from the sender and the client with these numbers. */
+static void answer_sender(uint8_t sender, uint8_t client, struct exchange_result result, int64_t age_s)
+{
+	struct envelope envelope = {
+	        .origin.address = {ADDRESS_V4_BYTES, {192, 0, 2, client}}, .domain = "luz.test"};
+
+	snprintf(envelope.sender, sizeof envelope.sender, "%d@far.test", sender);
+	failure_streaks_record(
+	        &luz->ingress.report.streaks, &envelope, &result, cluster.now.wall_ms / 1000 - age_s);
+}
+
+static void set_primary_mx(enum mx_host_status status)
+{
+	cluster.world.mx[0] = (struct mx_record){5, "mail.luz.test"};
+	cluster.world.mx[1] = cluster_mx(10, LUZ, "");
+	cluster.world.mx_host = (struct audited_host){"mail.luz.test", 5, .status = status,
+	        .addresses = {luz->settings.public4}, .address_count = 1};
+	cluster_run(60);
+}
+
+static void ignores_retries_at_a_backup_mx_unless_the_primary_is_down(void **state)
+{
+	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
+
+	(void)state;
+	for (uint8_t i = 0; i < STREAK_UNTESTED_THRESHOLD; i++) {
+		answer_sender(i, i, deferred, RETRY_STUCK_S);
+		answer_sender(i, i, deferred, 0);
+	}
+	set_primary_mx(MX_HOST_OURS);
+	expect("ok", EVIDENCE_VERIFIED);
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	set_primary_mx(MX_HOST_UNREACHABLE);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	luz->is_port25_blocked = true;
+	cluster_run(60);
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+
+	luz->settings.relay = true; /* the primary MX is now her own relay */
+	cluster_configure(LUZ);
+	set_primary_mx(MX_HOST_OURS);
+	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+}
+
 UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
         CLUSTER_TEST(overloaded_server_is_not_reported_as_down), CLUSTER_TEST(ignores_single_deferred_spam),
@@ -297,4 +341,5 @@ UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(streak_outlasts_postfix_retry_interval), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(untested_check_is_reported_but_does_not_mask_failure),
         CLUSTER_TEST(reports_mail_stuck_at_local_relay),
-        CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server))
+        CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server),
+        CLUSTER_TEST(ignores_retries_at_a_backup_mx_unless_the_primary_is_down))
