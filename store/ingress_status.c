@@ -28,6 +28,7 @@ struct ingress_status ingress_status_persistent(const struct ingress_status *sta
 	        .count_count = status->count_count,
 	        .streaks.accepted = status->streaks.accepted,
 	        .streaks.waiting = status->streaks.waiting,
+	        .streaks.errors = status->streaks.errors,
 	        .size_limit = status->size_limit,
 	        .kept_last_s = status->kept_last_s,
 	        .kept_quarantined = status->kept_quarantined,

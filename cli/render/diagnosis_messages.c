@@ -131,6 +131,23 @@ const struct message_template diagnosis_templates[] = {
                              "usually for a few days."),
         },
         {
+                .code = "mta_internal_error",
+                .headline = N_("your mail server is rejecting mail with an internal error"),
+                .text = N_("Your mail server rejected messages from at least {count} unrelated senders, and "
+                           "has accepted none from your relays since. Its status codes indicate a server "
+                           "failure rather than spam."),
+                .quote = N_("Its last reply was:"),
+                .impact = N_("New mail bounces, and mail that your relays had queued is quarantined."),
+                .remedy = N_("To stop the bounces, make your relays queue your mail. This also pauses any "
+                             "outbound mail that uses your exits:\n"
+                             "  meshctl service stop ingress\n"
+                             "Look for the cause in your mail server's log. Once you have fixed it, resume "
+                             "delivery and check for quarantined mail:\n"
+                             "  meshctl service restart ingress\n"
+                             "  meshctl quarantine list\n"
+                             "This warning clears when your server accepts a message from a relay."),
+        },
+        {
                 .code = "mta_rejects_messages",
                 .headline = N_("your mail server deferred the most recent messages"),
                 .text = N_("Your mail server deferred the last {count} delivery attempts. This is normal if "

@@ -110,24 +110,6 @@ static struct finding diagnose_recipients(const struct home_facts *facts)
 	return plain_finding(checked != NULL ? FINDING_NONE : FINDING_PENDING);
 }
 
-/* Returns a finding if the server's consecutive deferrals or rejections reach the given thresholds. */
-static struct finding find_streak(const struct home_facts *facts, unsigned deferrals, unsigned refusals)
-{
-	const struct streak *deferred = &facts->report->streaks.deferred;
-	const struct streak *refused = &facts->report->streaks.refused;
-	bool defers = streak_count(deferred, facts->now_s) >= deferrals;
-
-	if (defers && facts->report->occupant.connections > 0)
-		return overload_finding(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
-	if (defers)
-		return finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
-	if (streak_count(refused, facts->now_s) >= refusals)
-		return finding_with_detail(
-		        finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count),
-		        "refused");
-	return plain_finding(FINDING_NONE);
-}
-
 /*
  * Returns the streaks without the senders that reached a backup MX. A backup gets spam and the retries of
  * what the server has deferred, but none of the mail that it accepts.
@@ -157,6 +139,39 @@ static struct finding find_stuck_retries(const struct context *ctx, const struct
 		return plain_finding(FINDING_NONE);
 	return finding_with_detail(
 	        finding_with_reason(FINDING_MTA_DEFERS, &streaks.deferred.reason, senders), "retries");
+}
+
+/* Returns a finding if the server has blamed itself for rejecting several senders. */
+static struct finding find_server_errors(const struct home_facts *facts)
+{
+	if (facts->report->streaks.errors.count == 0)
+		return plain_finding(FINDING_NONE); /* avoids a pass over all domains */
+	struct server_errors errors = without_backup_mail(facts->ctx, facts->inputs).errors;
+
+	if (errors.count < SERVER_ERRORS_THRESHOLD)
+		return plain_finding(FINDING_NONE);
+	return finding_with_reason(FINDING_MTA_INTERNAL_ERROR, &errors.reason, errors.count);
+}
+
+/* Returns a finding for server errors, or for consecutive deferrals or rejections at these thresholds. */
+static struct finding find_streak(const struct home_facts *facts, unsigned deferrals, unsigned refusals)
+{
+	const struct streak *deferred = &facts->report->streaks.deferred;
+	const struct streak *refused = &facts->report->streaks.refused;
+	bool defers = streak_count(deferred, facts->now_s) >= deferrals;
+	struct finding errors = find_server_errors(facts);
+
+	if (errors.code != FINDING_NONE)
+		return errors;
+	if (defers && facts->report->occupant.connections > 0)
+		return overload_finding(FINDING_MTA_REJECTS_MESSAGES, facts->report, &deferred->reason);
+	if (defers)
+		return finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &deferred->reason, deferred->count);
+	if (streak_count(refused, facts->now_s) >= refusals)
+		return finding_with_detail(
+		        finding_with_reason(FINDING_MTA_REJECTS_MESSAGES, &refused->reason, refused->count),
+		        "refused");
+	return plain_finding(FINDING_NONE);
 }
 
 /* Any sender can provoke deferrals and rejections, so a streak never marks the domain as broken. */

@@ -17,7 +17,8 @@ enum {
 	REJECTION_WARNING_THRESHOLD = 4, /* consecutive rejections, which are more common */
 	STREAK_UNTESTED_THRESHOLD = 10,  /* this many deferrals or rejections mark the server untested */
 	STUCK_SENDERS_THRESHOLD = 3,     /* senders whose retries have been deferred for hours */
-	QUEUE_STALLED_S = 10 * 60,       /* a message with no delivery attempt for this long is stuck */
+	SERVER_ERRORS_THRESHOLD = 3, /* unrelated senders that the server rejected with an error of its own */
+	QUEUE_STALLED_S = 10 * 60,   /* a message with no delivery attempt for this long is stuck */
 };
 
 /* Returns the diagnosis for `domain`, or FINDING_NONE. A failure takes precedence over a pending test. */

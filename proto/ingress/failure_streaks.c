@@ -16,6 +16,7 @@ static void record_accepted(struct streaks *streaks, int64_t now_s)
 
 	streaks->deferred = streaks->refused = (struct streak){.count = 0};
 	streaks->waiting.count = 0;
+	streaks->errors = (struct server_errors){.count = 0};
 	if (accepted->count == MESSAGE_TIMES_MAX) {
 		accepted->count--;
 		memmove(accepted->times_s, accepted->times_s + 1,
@@ -76,6 +77,28 @@ static void record_attempt(
 		*message = (struct waiting_message){sender, hash, domain, now_s, now_s};
 }
 
+static void record_server_error(
+        struct server_errors *errors, const struct envelope *envelope, const struct exchange_result *result)
+{
+	const struct address *client = &envelope->origin.address;
+	const struct server_error error = {
+	        .sender = hash_add(0, text_bytes(envelope->sender)),
+	        .client = hash_add(0, bytes_of(client->bytes, client->length)),
+	        .domain = hash_add(0, text_bytes(envelope->domain)),
+	};
+
+	errors->reason = exchange_reason(result);
+	for (unsigned i = 0; i < errors->count; i++) {
+		if (errors->entries[i].sender == error.sender || errors->entries[i].client == error.client)
+			return;
+	}
+	if (errors->count == SERVER_ERRORS_MAX) {
+		errors->count--;
+		memmove(errors->entries, errors->entries + 1, errors->count * sizeof error);
+	}
+	errors->entries[errors->count++] = error;
+}
+
 void failure_streaks_record(struct streaks *streaks, const struct envelope *envelope,
         const struct exchange_result *result, int64_t now_s)
 {
@@ -86,6 +109,8 @@ void failure_streaks_record(struct streaks *streaks, const struct envelope *enve
 		record_attempt(&streaks->waiting, envelope, result->step == STEP_MESSAGE, now_s);
 	} else if (!result->is_unknown_user) {
 		extend(&streaks->refused, result, now_s);
+		if (result->is_server_error)
+			record_server_error(&streaks->errors, envelope, result);
 	}
 }
 
@@ -93,10 +118,15 @@ void failure_streaks_drop_senders(struct streaks *streaks, const char *domain)
 {
 	uint32_t hash = hash_add(0, text_bytes(domain));
 	struct waiting_messages *waiting = &streaks->waiting;
+	struct server_errors *errors = &streaks->errors;
 
 	for (unsigned i = waiting->count; i-- > 0;) {
 		if (waiting->entries[i].domain == hash)
 			waiting->entries[i] = waiting->entries[--waiting->count];
+	}
+	for (unsigned i = errors->count; i-- > 0;) {
+		if (errors->entries[i].domain == hash)
+			errors->entries[i] = errors->entries[--errors->count];
 	}
 }
 

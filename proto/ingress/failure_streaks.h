@@ -6,7 +6,7 @@
  * Probes stop at RCPT, because a test message would end up in a user's mailbox. Only real mail can therefore
  * reveal a content filter that is down or rejecting everything. A streak is just a hint: on a quiet domain,
  * greylisting or a little spam looks the same, and anyone can send spam. Retries that are still deferred
- * hours later are stronger evidence.
+ * hours later are stronger evidence, and so are rejections in which the server blames itself.
  *
  * No I/O, clock, global state or allocation.
  */

@@ -75,6 +75,19 @@ static const struct field waiting_messages_fields[] = {
 static const struct schema waiting_messages_schema = {
         SCHEMA(struct waiting_messages, waiting_messages_fields)};
 
+static const struct field server_error_fields[] = {
+        FIELD(FIELD_UINT, struct server_error, sender, UINT32_MAX),
+        FIELD(FIELD_UINT, struct server_error, client, UINT32_MAX),
+        FIELD(FIELD_UINT, struct server_error, domain, UINT32_MAX),
+};
+static const struct schema server_error_schema = {SCHEMA(struct server_error, server_error_fields)};
+
+static const struct field server_errors_fields[] = {
+        ARRAY_FIELD(struct server_errors, entries, count, SERVER_ERRORS_MAX, &server_error_schema),
+        REASON_FIELD(struct server_errors, reason),
+};
+static const struct schema server_errors_schema = {SCHEMA(struct server_errors, server_errors_fields)};
+
 static const struct field streaks_fields[] = {
         RECORD_FIELD(struct streaks, deferred, &streak_schema),
         RECORD_FIELD(struct streaks, refused, &streak_schema),
@@ -82,6 +95,7 @@ static const struct field streaks_fields[] = {
                 .is_appended = true),
         FIELD(FIELD_RECORD, struct streaks, waiting, 0, .element = &waiting_messages_schema,
                 .is_appended = true),
+        FIELD(FIELD_RECORD, struct streaks, errors, 0, .element = &server_errors_schema, .is_appended = true),
 };
 static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};
 

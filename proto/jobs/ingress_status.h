@@ -21,6 +21,7 @@ enum {
 	PROXY_REFUSALS_MAX = 32,
 	MESSAGE_TIMES_MAX = 32,
 	WAITING_MESSAGES_MAX = 32,
+	SERVER_ERRORS_MAX = 16,
 	PUBLIC_CLIENTS_PER_RELAY = 4, /* several, so that members do not displace external clients */
 	PUBLIC_CLIENTS_MAX = 32,      /* enough for eight relays */
 };
@@ -104,11 +105,21 @@ struct waiting_messages {
 	unsigned count;
 };
 
+/* The latest messages rejected with a server error. No two share a sender or a client. */
+struct server_errors {
+	struct server_error {
+		uint32_t sender, client, domain; /* hashes; `domain` is the recipient's */
+	} entries[SERVER_ERRORS_MAX];
+	unsigned count;
+	struct reason reason; /* the last reply */
+};
+
 /* The server's failures since it last accepted a message (proto/ingress/failure_streaks.h). */
 struct streaks {
 	struct streak deferred, refused;
 	struct message_times accepted;
 	struct waiting_messages waiting;
+	struct server_errors errors;
 };
 
 /* When the server last denied relaying through each port proxy (proto/upstream/open_relay.h). */

@@ -51,6 +51,20 @@ static bool denies_relay(const struct smtp_reply *reply)
 	return false;
 }
 
+/*
+ * Returns true for a permanent failure of the server itself: 5.3.0, 5.3.5 (RFC 3463), or 554 5.0.0. Filters
+ * use 5.7.x or no enhanced code, except that Sendmail's access rules reply 550 5.0.0 or 553 5.3.0 before
+ * DATA.
+ */
+static bool reports_server_error(const struct smtp_reply *reply, enum exchange_step step)
+{
+	if (reply->code < 500 || !reply->has_enhanced_code)
+		return false;
+	if (reply->subject == SMTP_SUBJECT_SYSTEM && (reply->detail == 0 || reply->detail == 5))
+		return reply->code == 554 || step >= STEP_DATA;
+	return reply->code == 554 && reply->subject == 0 && reply->detail == 0;
+}
+
 bool exchange_reply_blames_recipient(const struct smtp_reply *reply)
 {
 	return reports_unknown_user(reply) || denies_relay(reply);
@@ -79,6 +93,7 @@ static enum exchange_action finish(struct exchange *exchange)
 		result->code = reply->code;
 		result->is_unknown_user = reports_unknown_user(reply);
 		result->is_relay_denied = denies_relay(reply);
+		result->is_server_error = reports_server_error(reply, result->step);
 	}
 	return finish_without_reply(exchange);
 }

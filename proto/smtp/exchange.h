@@ -62,6 +62,7 @@ struct exchange_result {
 	unsigned code;                   /* final reply code; 0: no usable reply */
 	bool is_unknown_user;            /* the reply has enhanced code X.1.1 or Exim's equivalent text */
 	bool is_relay_denied;            /* the server does not consider the recipient's domain local */
+	bool is_server_error;            /* a 5xx reply that blames the server instead of the message */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* the reply or a system error, for display only */
 	enum failure failure;            /* why there was no reply */
 	uint32_t size_limit;             /* the server's advertised SIZE in bytes; 0: none */

@@ -330,6 +330,38 @@ static void ignores_retries_at_a_backup_mx_unless_the_primary_is_down(void **sta
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
+static const struct exchange_result server_error = {
+        .step = STEP_MESSAGE, .code = 554, .is_server_error = true};
+
+static void server_errors_for_unrelated_senders_alert_until_mail_is_accepted(void **state)
+{
+	(void)state;
+	for (uint8_t i = 0; i < SERVER_ERRORS_THRESHOLD; i++) {
+		expect("ok", EVIDENCE_VERIFIED);
+		answer_sender(i, i, server_error, 2 * STREAK_GAP_S); /* a quiet domain */
+	}
+	answer_sender(9, 9, (struct exchange_result){.step = STEP_RCPT, .code = 554}, 0);
+	expect("mta_internal_error", EVIDENCE_UNTESTED);
+	cluster_raise_alert(LUZ, FINDING_MTA_INTERNAL_ERROR);
+	deliver_message();
+	assert_true(cluster_resolves(LUZ, FINDING_MTA_INTERNAL_ERROR));
+}
+
+static void ignores_server_errors_for_one_source_or_at_a_backup_mx(void **state)
+{
+	(void)state;
+	for (uint8_t i = 0; i <= SERVER_ERRORS_THRESHOLD; i++) {
+		answer_sender(i, 0, server_error, 0);
+		answer_sender(0, i, server_error, 0);
+	}
+	expect("ok", EVIDENCE_VERIFIED);
+	set_primary_mx(MX_HOST_OURS);
+	for (uint8_t i = 0; i < 2 * SERVER_ERRORS_MAX; i++)
+		answer_sender(i, i, server_error, 0);
+	expect("ok", EVIDENCE_VERIFIED);
+	assert_null(cluster_warning(LUZ, FINDING_MTA_INTERNAL_ERROR));
+}
+
 UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
         CLUSTER_TEST(overloaded_server_is_not_reported_as_down), CLUSTER_TEST(ignores_single_deferred_spam),
@@ -342,4 +374,6 @@ UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(untested_check_is_reported_but_does_not_mask_failure),
         CLUSTER_TEST(reports_mail_stuck_at_local_relay),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server),
-        CLUSTER_TEST(ignores_retries_at_a_backup_mx_unless_the_primary_is_down))
+        CLUSTER_TEST(ignores_retries_at_a_backup_mx_unless_the_primary_is_down),
+        CLUSTER_TEST(server_errors_for_unrelated_senders_alert_until_mail_is_accepted),
+        CLUSTER_TEST(ignores_server_errors_for_one_source_or_at_a_backup_mx))

@@ -227,10 +227,40 @@ static void classifies_rejections_by_code_or_known_text(void **state)
 	}
 }
 
+static void tells_server_errors_from_spam_rejections(void **state)
+{
+	static const struct {
+		const char *reply;
+		bool at_rcpt, after_data;
+	} cases[] = {
+	        {"554 5.0.0 Internal server error\r\n", true, true},
+	        {"554 5.3.0 Error\r\n", true, true},
+	        {"554 5.3.5 Misconfigured\r\n", true, true},
+	        {"553 5.3.0 Rejected\r\n", false, true},
+	        {"550 5.0.0 Go away\r\n", false, false},
+	        {"554 5.7.1 Spam\r\n", false, false},
+	        {"554 Spam\r\n", false, false},
+	        {"552 5.3.4 Too big\r\n", false, false},
+	        {"451 4.3.0 Error\r\n", false, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		connect_with(first_recipient);
+		reply(cases[i].reply);
+		assert_int_equal(exchange.result.is_server_error, cases[i].at_rcpt);
+		connect_with(plan_after(1, NULL));
+		expect_command("250 Ok\r\n", "DATA\r\n");
+		reply("354 Go on\r\n");
+		reply(cases[i].reply);
+		assert_int_equal(exchange.result.is_server_error, cases[i].after_data);
+	}
+}
+
 UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(sends_message_only_after_354),
         T(new_connection_replays_accepted_recipients), T(rejection_during_replay_yields_no_result),
         T(a_421_ends_the_connection), T(result_text_starts_with_final_code),
         T(falls_back_to_helo_if_ehlo_is_rejected), T(uses_opportunistic_tls_if_offered),
         T(ignores_replies_before_required_tls), T(sends_utf8_address_even_without_smtputf8),
         T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
-        T(classifies_rejections_by_code_or_known_text))
+        T(classifies_rejections_by_code_or_known_text), T(tells_server_errors_from_spam_rejections))
