@@ -518,6 +518,16 @@ const struct message_template warning_templates[] = {
 
         /* DNS for local domains */
         {
+                .code = "mx_host_added",
+                .headline = N_("an MX record was added to {domain}"),
+                .text = N_("{domain} has a new record, MX {preference} {host}. Senders try that host before "
+                           "or alongside your relays, so it may be receiving your mail. If you made this "
+                           "change, you can ignore this note, which disappears after a week."),
+                .remedy = N_("If you did not add the record, remove it and change your password at your DNS "
+                             "provider. Then check again:\n"
+                             "  meshctl check"),
+        },
+        {
                 .code = "dns_self_hosted_only",
                 .headline = N_("{domain} has no secondary name server"),
                 .text = N_("This machine is the only name server for {domain}. If it goes down, senders "

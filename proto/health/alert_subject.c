@@ -16,8 +16,8 @@ static bool should_alert(const struct finding *finding)
 	return !finding_has_trait(finding->code, TRAIT_QUIET);
 }
 
-/* A doubtful MX host is only advice, unless it is new: a hijacker can add one and leave ours in place. */
-static bool has_new_mx_host(const struct path_check *check)
+/* A doubtful MX host is only advice, unless the MX was fine before: the host's address may be hijacked. */
+static bool has_changed_mx_host(const struct path_check *check)
 {
 	return check->had_verified_mx && check->diagnosis.code == FINDING_MX_HOST_UNTESTED;
 }
@@ -38,6 +38,8 @@ static void add(struct alert_subject **list, unsigned *count, const struct findi
 	snprintf(subject->cause, sizeof subject->cause, "%s", finding_type(finding->code)->name);
 	if (finding->detail != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL))
 		snprintf(subject->detail, sizeof subject->detail, "%s", finding->detail);
+	if (finding->code == FINDING_MX_HOST_ADDED)
+		snprintf(subject->detail, sizeof subject->detail, "%.*s", ALERT_WORD_SIZE - 1, finding->host);
 	if (finding->has_member)
 		memcpy(subject->member, key16_text(finding->member).text, KEY_POOL_LENGTH);
 	/* A relay must not be able to raise alerts by inventing domains. */
@@ -54,7 +56,7 @@ unsigned alert_subjects_list(const struct context *ctx, const struct health_inpu
 	for (unsigned i = 0; i < checks->count; i++) {
 		const struct path_check *check = &checks->list[i];
 
-		if ((should_alert(&check->diagnosis) || has_new_mx_host(check)) &&
+		if ((should_alert(&check->diagnosis) || has_changed_mx_host(check)) &&
 		        !path_check_is_unused(check))
 			add(list, &count, warnings_root_cause(warnings, ctx, inputs, &check->diagnosis),
 			        check->state == EVIDENCE_BROKEN);

@@ -190,6 +190,21 @@ static struct finding diagnose_agreement(const struct context *ctx, const struct
 	return plain_finding(FINDING_NONE);
 }
 
+const struct mx_record *domain_find_our_record(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain)
+{
+	const struct domain_audit *audit = audit_of(inputs, domain);
+	const struct audited_server *server = first_server(audit, true);
+
+	if (server == NULL || diagnose_agreement(ctx, audit).code != FINDING_NONE)
+		return NULL;
+	for (unsigned i = 0; i < server->record_count; i++) {
+		if (is_our_name(ctx, server->records[i].host))
+			return &server->records[i];
+	}
+	return NULL;
+}
+
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain)
 {
 	const struct domain_audit *audit = audit_of(inputs, domain);
@@ -441,6 +456,23 @@ struct finding domain_adjust_mx_advice(
 	return advice;
 }
 
+/* While the relays, at `preference`, are only a backup, senders prefer the record for this server. */
+static uint16_t best_own_preference(const struct domain_audit *audit, uint16_t preference)
+{
+	for (unsigned i = 0; i < audit->host_count; i++) {
+		if (audit->hosts[i].status == MX_HOST_OURS && audit->hosts[i].preference < preference)
+			preference = audit->hosts[i].preference;
+	}
+	return preference;
+}
+
+bool domain_host_is_untested(const struct health_inputs *inputs, const char *domain,
+        const struct audited_host *host, uint16_t preference)
+{
+	preference = best_own_preference(audit_of(inputs, domain), preference);
+	return diagnose_host(inputs, host, preference).code == FINDING_MX_HOST_UNTESTED;
+}
+
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference)
 {
@@ -448,11 +480,7 @@ struct finding domain_diagnose_hosts(
 	struct finding diagnosis =
 	        audit->server_count > 0 ? plain_finding(FINDING_NONE) : finding_pending("mx", NULL);
 
-	/* While the relays are only a backup, the record for this server is the one that senders prefer. */
-	for (unsigned i = 0; i < audit->host_count; i++) {
-		if (audit->hosts[i].status == MX_HOST_OURS && audit->hosts[i].preference < preference)
-			preference = audit->hosts[i].preference;
-	}
+	preference = best_own_preference(audit, preference);
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		const struct audited_host *host = &audit->hosts[i];
 		struct finding finding = diagnose_host(inputs, host, preference);

@@ -21,6 +21,17 @@ struct finding domain_diagnose_servers(
 struct finding domain_diagnose_hosts(
         const struct health_inputs *inputs, const char *domain, uint16_t preference);
 
+/* Returns true if domain_diagnose_hosts() would report `host` as FINDING_MX_HOST_UNTESTED. */
+bool domain_host_is_untested(const struct health_inputs *inputs, const char *domain,
+        const struct audited_host *host, uint16_t preference);
+
+/*
+ * Returns the most preferred MX record with our name, borrowed from the latest audit. Returns NULL if there
+ * is none or the name servers disagree.
+ */
+const struct mx_record *domain_find_our_record(
+        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+
 /* Returns FINDING_DOMAIN_NS_FAULTY if one name server of the domain is silent while another answers. */
 struct finding domain_find_silent_server(const struct health_inputs *inputs, const char *domain);
 

@@ -15,6 +15,7 @@
 #include "proto/health/answer_audit.h"
 #include "proto/health/finding.h"
 #include "proto/health/inputs.h"
+#include "proto/health/mx_history.h"
 #include "proto/health/setup_step.h"
 
 #define PERSIST_NEW_DOMAIN "new-domain "
@@ -33,9 +34,11 @@ struct path_check {
 	bool is_new;               /* added while meshd was running, and has not worked yet; persisted */
 	enum setup_step step;      /* SETUP_NONE unless `diagnosis` is just the next step */
 	bool had_verified_mx;      /* STAGE_MX has been verified since startup, and after setup */
-	bool had_our_mx;           /* the MX has pointed to us since startup, and after setup */
+	bool had_our_mx;           /* the MX has pointed to us after setup, even before a restart */
 	/* Why it no longer does (TRAIT_DOMAIN_LOST), even if `diagnosis` is about another stage. */
 	struct finding loss;
+	struct mx_history mx_history; /* kept once setup is over */
+	struct finding added_host;    /* FINDING_MX_HOST_ADDED, or FINDING_NONE */
 };
 
 /* Zero-initialize before use. */
@@ -53,6 +56,9 @@ void path_checks_fini(struct path_checks *checks);
 
 /* Restores a record of the kind PERSIST_NEW_DOMAIN. Call this before path_checks_run(). */
 void path_checks_restore(struct path_checks *checks, struct bytes value);
+
+/* Like path_checks_restore(), for PERSIST_MX_HISTORY. */
+void path_checks_restore_mx(struct path_checks *checks, struct bytes value);
 
 /* Returns the check of a local domain, or NULL. The pointer is valid until the next path_checks_run(). */
 const struct path_check *path_checks_get(const struct path_checks *checks, const char *domain);

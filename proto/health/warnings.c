@@ -244,6 +244,8 @@ static void check_lost_domains(struct warning_scan *scan)
 
 		if (check->loss.code != FINDING_NONE && check->loss.code != check->diagnosis.code)
 			warning_put(scan, check->loss);
+		if (check->added_host.code != FINDING_NONE)
+			warning_put(scan, check->added_host);
 	}
 }
 

@@ -349,6 +349,7 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
         "relays_not_connected",
         "mta_no_postmaster",
         "friend_request",
+        "mx_host_added",
         "spf_lists_former_exit",
     }
     assert deleting(False) == is_the_proof | asks_the_operator

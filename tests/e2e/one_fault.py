@@ -29,6 +29,7 @@ SAME_CAUSE = (
     {"publisher_reaches_nobody", "relay_unreached"},
     {"quota_used_up", "friend_quota_used_up"},
     {"disk_full", "mta_defers"},
+    {"mx_host_untested", "mx_host_added"},
     {"friend_removed_us", "blocked_mail_on_hold", "no_path_to_publishers"},
     {"friend_removed_us", "mx_host_harmful"},
 )

@@ -288,7 +288,7 @@ static void subtler_hijacks_alert_while_a_relay_is_dead(void **state)
 		change(&faults.is_relay_dead, true);
 		cluster.world.mx_host = (struct audited_host){"mx.other.test", 5, .status = MX_HOST_ACCEPTS};
 		cluster_wait(DETECTION_S);
-		assert_true(inbox.names[FINDING_MX_HOST_UNTESTED]);
+		assert_true(inbox.names[FINDING_MX_HOST_ADDED]);
 		cluster.world.static_host.addresses[0] = cluster.nodes[PAZ].settings.public4;
 		cluster.world.static_host.address_count = 1;
 		cluster_wait(DETECTION_S);

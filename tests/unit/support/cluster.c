@@ -360,6 +360,27 @@ static void transfer_zone(const struct node *node, const struct effect *effect)
 	core_zone_done(node->core, cluster.now, effect->id, true, text_bytes(""));
 }
 
+/* Takes ownership of `effect`. */
+static void store(struct node *node, struct effect effect)
+{
+	for (unsigned i = 0; i < node->stored_count; i++) {
+		if (strcmp(node->stored[i].name, effect.name) == 0) {
+			effect_fini(&node->stored[i]);
+			node->stored[i] = effect;
+			return;
+		}
+	}
+	*(struct effect *)array_add(&node->stored, &node->stored_count, sizeof effect) = effect;
+}
+
+static void clear_stored(struct node *node)
+{
+	while (node->stored_count > 0)
+		effect_fini(&node->stored[--node->stored_count]);
+	free(node->stored);
+	node->stored = NULL;
+}
+
 static void execute_effect(struct node *node, const struct effect *effect)
 {
 	if (effect->type == EFFECT_JOB)
@@ -386,7 +407,10 @@ static void run_instant(void)
 				core_tick(node->core, cluster.now);
 			while (!node->is_offline && core_effect_next(node->core, &effect)) {
 				execute_effect(node, &effect);
-				effect_fini(&effect);
+				if (effect.type == EFFECT_PERSIST)
+					store(node, effect);
+				else
+					effect_fini(&effect);
 				is_busy = true;
 			}
 		}
@@ -550,7 +574,7 @@ void cluster_configure(enum node_index node)
 	core_settings(cluster.nodes[node].core, cluster.now, &cluster.nodes[node].settings);
 }
 
-void cluster_restart(enum node_index index)
+void cluster_reboot(enum node_index index)
 {
 	struct node *node = &cluster.nodes[index];
 
@@ -567,7 +591,19 @@ void cluster_restart(enum node_index index)
 	}
 	core_destroy(node->core);
 	node->core = core_create(node->person.secret, (uint8_t[32]){(uint8_t)index, 1});
+	for (unsigned i = 0; i < node->stored_count; i++) {
+		const struct effect *record = &node->stored[i];
+
+		if (record->length > 0)
+			core_restore(node->core, record->name, bytes_of(record->data, record->length));
+	}
 	cluster_configure(index);
+}
+
+void cluster_restart(enum node_index index)
+{
+	clear_stored(&cluster.nodes[index]);
+	cluster_reboot(index);
 }
 
 int cluster_setup_stopped(void **state)
@@ -623,8 +659,10 @@ int cluster_setup(void **state)
 int cluster_teardown(void **state)
 {
 	(void)state;
-	for (enum node_index i = LUZ; i < NODES; i++)
+	for (enum node_index i = LUZ; i < NODES; i++) {
 		core_destroy(cluster.nodes[i].core);
+		clear_stored(&cluster.nodes[i]);
+	}
 	free(cluster.arrived.canaries);
 	return 0;
 }

@@ -55,6 +55,8 @@ struct node {
 	unsigned notices[NOTICE_KINDS];   /* outage notices mailed */
 	struct message_listing messages;  /* returned for any queue query; `list` is borrowed */
 	unsigned listings;                /* number of queue queries */
+	struct effect *stored;            /* its state DB: the latest EFFECT_PERSIST for each name */
+	unsigned stored_count;
 };
 
 struct cluster {
@@ -106,6 +108,9 @@ void cluster_configure(enum node_index node);
 
 /* Restarts the node's core without its persisted state. */
 void cluster_restart(enum node_index node);
+
+/* Restarts the node's core with its persisted state. */
+void cluster_reboot(enum node_index node);
 
 /* Lets `seconds` pass. */
 void cluster_wait(int64_t seconds);
