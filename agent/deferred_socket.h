@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Socket on which the relay's milter reports domains that Postfix deferred for lack of a route
- * (proto/monitors/unclaimed_domains.h). Each datagram holds one domain; there are no replies.
+ * (proto/relay/unclaimed_domains.h). Each datagram holds one domain; there are no replies.
  *
  * The socket is next to the milter's table and inherits the milter's group from that directory. Other users
  * must not have write access: by passing a TCP socket with SO_LINGER set, they could block the reader.

@@ -40,6 +40,7 @@ void core_destroy(struct core *core)
 	peers_fini(&core->peers);
 	members_fini(&core->members);
 	former_friends_fini(&core->former_friends);
+	unclaimed_domains_fini(&core->unclaimed);
 	published_pins_fini(&core->published_pins);
 	mx_monitor_fini(&core->mx_monitor);
 	routes_fini(&core->routes);
@@ -96,6 +97,8 @@ void core_restore(struct core *core, const char *name, struct bytes value)
 		context_persist(&core->ctx, name, bytes_of(NULL, 0)); /* only version 2.0 used it */
 	} else if (has_prefix(name, PERSIST_FORMER_FRIEND)) {
 		former_friends_restore(&core->former_friends, value);
+	} else if (has_prefix(name, PERSIST_REMOVED_DOMAIN)) {
+		unclaimed_domains_restore(&core->unclaimed, value);
 	} else if (has_prefix(name, PERSIST_PUBLISHED_PIN)) {
 		published_pins_restore(&core->published_pins, value);
 	} else if (has_prefix(name, PERSIST_DOMAIN_HISTORY)) {

@@ -173,7 +173,7 @@ static void run_dane_monitor(struct core *core)
 
 static void run_unclaimed_domains(struct core *core)
 {
-	unclaimed_domains_run(&core->unclaimed, &core->ctx);
+	unclaimed_domains_run(&core->unclaimed, &core->ctx, &core->members);
 }
 
 static int64_t unclaimed_domains_due(const struct core *core)
@@ -280,7 +280,8 @@ static void run_relay_reporter(struct core *core)
 {
 	struct route_inputs inputs = core_route_inputs(core);
 
-	relay_reporter_run(&core->report_feeds, &core->ctx, &core->peers, &core->routes, &inputs);
+	relay_reporter_run(
+	        &core->report_feeds, &core->ctx, &core->peers, &core->routes, &inputs, &core->unclaimed);
 }
 
 static int64_t relay_reporter_due(const struct core *core)

@@ -158,6 +158,8 @@ static void set_conditions(json_t *values, const json_t *view, const json_t *fin
 	json_object_set_new(values, "if count", json_boolean(field_integer(finding, "count") > 0));
 	json_object_set_new(values, "if several", json_boolean(field_integer(finding, "count") > 1));
 	json_object_set_new(values, "if domain", json_boolean(!field_equals(finding, "domain", "")));
+	json_object_set_new(values, "if redacted", json_boolean(field_equals(finding, "domain", "?")));
+	json_object_set_new(values, "if named", json_boolean(!field_equals(finding, "domain", "?")));
 	json_object_set_new(
 	        values, "if undecided", json_boolean(dns_awaits_answer(view, field_text(finding, "domain"))));
 	json_object_set_new(values, "if pool", json_boolean(!field_equals(finding, "pool", "")));

@@ -39,6 +39,7 @@
  *   removable      the finding has "is_removable"; keep is the opposite
  *   no_address     meshd does not know this server's public address
  *   count          the finding has this field; likewise domain and pool
+ *   redacted       this is an alert, which omits a {domain} that is not ours; named is the opposite
  *   several        {count} is more than one
  *   exit           {member} is one of our exits
  *   no_detail      the finding has no detail

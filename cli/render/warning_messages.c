@@ -341,8 +341,19 @@ const struct message_template warning_templates[] = {
                 .text = N_("Mail for {domain} is being deferred. Its MX record points to this machine, but "
                            "it is not one of your domains. Unless your server hosts its mailboxes or is its "
                            "backup MX, ask the domain's owner to delete that record."),
-                .remedy = N_("To accept mail for the domain, run:\n"
-                             "  meshctl domain add {domain}"),
+                .remedy = N_("{if named}To accept mail for the domain, run:\n"
+                             "{if named}  meshctl domain add {domain}\n"
+                             "{if redacted}To see which domain it is and how to add it, run:\n"
+                             "{if redacted}  meshctl status"),
+        },
+        {
+                .code = "domain_unclaimed",
+                .detail = "reported",
+                .text = N_("{if named}Your relay {member} reports that the MX record for {domain} points to "
+                           "you. Its mail is deferred because you have not added that domain.\n"
+                           "{if redacted}Your relay {member} reports that the MX record for another domain "
+                           "points to you. Its mail is deferred because you have not added that domain.\n"
+                           "Anyone can publish such a record, so ignore this if the domain is not yours."),
         },
         {
                 .code = "domain_unclaimed",

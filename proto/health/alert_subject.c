@@ -8,7 +8,7 @@
 static bool should_alert(const struct finding *finding)
 {
 	if (finding->code == FINDING_DOMAIN_UNCLAIMED)
-		return finding->has_member; /* alert only if a relay has mail queued for it */
+		return finding->has_member; /* not if the MX merely resolves to our address */
 	if (finding->code == FINDING_QUEUED_MAIL_LOST && finding->count == 0)
 		return false;
 	if (finding_type(finding->code)->severity < SEVERITY_ACTION)
@@ -40,6 +40,8 @@ static void add(struct alert_subject **list, unsigned *count, const struct findi
 		snprintf(subject->detail, sizeof subject->detail, "%s", finding->detail);
 	if (finding->code == FINDING_MX_HOST_ADDED)
 		snprintf(subject->detail, sizeof subject->detail, "%.*s", ALERT_WORD_SIZE - 1, finding->host);
+	if (finding->code == FINDING_DOMAIN_UNCLAIMED && finding_has_detail(finding, "reported"))
+		return; /* all relays and domains share one subject; see alert_subject_is_weekly() */
 	if (finding->has_member)
 		memcpy(subject->member, key16_text(finding->member).text, KEY_POOL_LENGTH);
 	/* A relay must not be able to raise alerts by inventing domains. */
@@ -75,4 +77,10 @@ bool alert_subjects_share_cause(const struct alert_subject *a, const struct aler
 {
 	return strcmp(a->cause, b->cause) == 0 && strcmp(a->detail, b->detail) == 0 &&
 	       strcmp(a->member, b->member) == 0;
+}
+
+bool alert_subject_is_weekly(const struct alert_subject *subject)
+{
+	return strcmp(subject->cause, finding_type(FINDING_DOMAIN_UNCLAIMED)->name) == 0 &&
+	       subject->member[0] == '\0';
 }

@@ -27,3 +27,6 @@ unsigned alert_subjects_list(const struct context *ctx, const struct health_inpu
 
 /* Returns true if the subjects are the same fault, possibly for different domains. */
 bool alert_subjects_share_cause(const struct alert_subject *a, const struct alert_subject *b);
+
+/* Returns true if anyone can raise the subject at will, so that it may alert only once a week. */
+bool alert_subject_is_weekly(const struct alert_subject *subject);

@@ -234,13 +234,29 @@ static int64_t retest_ms(const struct alert *alert)
 	return alert->code == FINDING_RELAY_UNREACHED ? ALERT_DELAY_S * 1000L : ALERT_REVEALED_MS;
 }
 
+/* Returns true if the alert may not be sent again yet, even if its problem ends and returns. */
+static bool is_rate_limited(const struct alert *alert, const struct context *ctx)
+{
+	return alert_subject_is_weekly(&alert->subject) && was_reported(alert) &&
+	       now_s(ctx) < alert->sent_s + ALERT_WEEK_S;
+}
+
+/* Returns true if a failing subject starts over, as though it had never been reported. */
+static bool counts_as_new(const struct alert *alert, const struct context *ctx)
+{
+	/* After a week, the subject may stand for another domain. */
+	if (alert_subject_is_weekly(&alert->subject) && was_reported(alert))
+		return !is_rate_limited(alert, ctx);
+	/* An unconfirmed recovery must not suppress alerts forever. */
+	return is_hidden(alert) && ctx->now.mono_ms >= alert->hidden_ms + ALERT_HIDDEN_MS;
+}
+
 static void note_failing(struct alerts *alerts, struct context *ctx, const struct alert_subject *subject)
 {
 	struct alert *alert = alert_for(alerts, subject);
 
-	/* Treat a long-hidden problem as new, or an unconfirmed recovery would suppress alerts forever. */
-	if (is_hidden(alert) && ctx->now.mono_ms >= alert->hidden_ms + ALERT_HIDDEN_MS) {
-		alert->since_s = 0;
+	if (counts_as_new(alert, ctx)) {
+		alert->since_s = alert->paused_s = 0;
 		alert->reveals = 0;
 		alert->audience = AUDIENCE_NOBODY;
 	}
@@ -450,7 +466,7 @@ static bool was_transient(const struct alert *alert, const struct context *ctx)
 static bool is_resolved(
         const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
 {
-	if (alert->condition != CONDITION_ABSENT)
+	if (alert->condition != CONDITION_ABSENT || is_rate_limited(alert, ctx))
 		return false;
 	if (alert->failing_ms == 0) { /* not seen since startup */
 		const struct path_check *check = path_checks_get(checks, name_of(&alert->subject));

@@ -39,6 +39,7 @@ enum {
 	ALERT_REVEALS_MAX = 3,          /* limits those retests, so that a flapping problem still alerts */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
 	ALERT_REMINDER_S = 86400,
+	ALERT_WEEK_S = 7 * 86400, /* see alert_subject_is_weekly() */
 };
 
 /*
@@ -54,6 +55,7 @@ enum {
  *   ABSENT     any other           if it stays absent, that audience gets a recovery notice; then deleted
  *
  * The audience returns to NOBODY if the problem gets worse, or reappears after ALERT_HIDDEN_MS.
+ * A weekly alert instead keeps its audience, and is not deleted, until ALERT_WEEK_S after it was sent.
  */
 enum alert_condition {
 	CONDITION_ABSENT,  /* not among the findings; also the condition of a restored alert */

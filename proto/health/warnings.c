@@ -507,15 +507,48 @@ static void check_friend_requests(struct warning_scan *scan)
 	}
 }
 
-/* Advisory only, with no alert, because anyone can point a domain's MX here. */
+/* --- Domains that the operator has not added --- */
+
+/* Adds a note, unless `domain` already has one. `relay` has found our name in the domain's MX, or is NULL. */
+static void add_unclaimed(struct warning_scan *scan, const char *domain, const uint8_t *relay)
+{
+	for (unsigned i = 0; i < scan->count; i++) {
+		if (scan->list[i].code == FINDING_DOMAIN_UNCLAIMED &&
+		        strcmp(scan->list[i].domain, domain) == 0)
+			return;
+	}
+	struct finding *finding = warning_add(scan, FINDING_DOMAIN_UNCLAIMED, relay, NULL);
+
+	finding->detail = relay != NULL ? "reported" : NULL;
+	finding_set_name(finding->domain, domain);
+}
+
+static void add_if_forgotten(struct warning_scan *scan, const char *domain, const uint8_t relay[KEY_SIZE])
+{
+	if (unclaimed_domains_may_be_forgotten(scan->inputs->unclaimed, scan->settings, domain))
+		add_unclaimed(scan, domain, relay);
+}
+
+/* These are only notes, because anyone can point a domain's MX here. */
 static void check_unclaimed_domains(struct warning_scan *scan)
 {
 	const struct unclaimed_domains *unclaimed = scan->inputs->unclaimed;
+	const struct relay_status *status = scan->inputs->relay_status;
 
 	for (unsigned i = 0; i < unclaimed->found_count; i++) {
-		struct finding *finding = warning_add(scan, FINDING_DOMAIN_UNCLAIMED, NULL, NULL);
+		if (unclaimed_domain_points_to(&unclaimed->found[i], scan->ctx->key))
+			add_if_forgotten(scan, unclaimed->found[i].name.text, scan->ctx->key);
+	}
+	for (unsigned i = 0; i < status->report_count; i++) {
+		const struct relay_report *report = &status->reports[i];
 
-		finding_set_name(finding->domain, unclaimed->found[i].name.text);
+		for (unsigned k = 0; k < report->unclaimed.count; k++)
+			add_if_forgotten(scan, report->unclaimed.names[k], report->relay);
+	}
+	/* These come last, so that they cannot crowd out the notes that alert. */
+	for (unsigned i = 0; i < unclaimed->found_count; i++) {
+		if (!unclaimed->found[i].has_owner)
+			add_unclaimed(scan, unclaimed->found[i].name.text, NULL);
 	}
 }
 

@@ -181,8 +181,7 @@ static bool wins_tie(
 	return memcmp(key, other, KEY16_SIZE) < 0;
 }
 
-/* Returns the MX record that determines the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
-static const struct mx_record *find_owner(const struct context *ctx, const struct members *members,
+const struct mx_record *mx_find_owner(const struct context *ctx, const struct members *members,
         const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
 {
 	const struct mx_record *best = NULL;
@@ -249,7 +248,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, const 
 	        [MX_VERDICT_ELSEWHERE] = "elsewhere",
 	        [MX_VERDICT_ABSENT] = "absent"};
 	uint8_t owner[KEY16_SIZE] = {0};
-	const struct mx_record *owner_record = find_owner(ctx, members, answer, owner);
+	const struct mx_record *owner_record = mx_find_owner(ctx, members, answer, owner);
 	const struct mx_record *shown = &no_record;
 	enum mx_verdict verdict = MX_VERDICT_ABSENT;
 

@@ -94,6 +94,10 @@ const struct mx_status *mx_monitor_get_next(
 bool mx_host_is_member_name(
         const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE]);
 
+/* Returns the record in `answer` that determines the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
+const struct mx_record *mx_find_owner(const struct context *ctx, const struct members *members,
+        const struct mx_answer *answer, uint8_t owner[KEY16_SIZE]);
+
 /* Returns true if the MX makes the member with `key` the owner of the domain. */
 static inline bool mx_points_to_member(const struct mx_status *status, const uint8_t key[KEY16_SIZE])
 {

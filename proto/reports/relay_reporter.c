@@ -6,6 +6,7 @@ enum channel { CHANNEL_ACCEPT_STATUS, CHANNEL_QUEUE, CHANNEL_QUEUE_LOSS };
 struct report_source {
 	const struct routes *routes;
 	const struct route_inputs *inputs;
+	const struct unclaimed_domains *unclaimed;
 };
 
 /* Returns the status of a domain whose member has passed route_policy_check_member(). */
@@ -41,6 +42,51 @@ enum accept_status relay_reporter_accept_status(const struct context *ctx, const
 	return status != ACCEPT_OK ? status : domain_status(ctx, routes, mx_monitor, member, domain);
 }
 
+static bool claims(const struct member *member, const char *wanted)
+{
+	struct bytes domains = member->card.domains, domain;
+
+	while (domains_next(&domains, &domain)) {
+		if (bytes_equal(domain, text_bytes(wanted)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the route has outlived its claim although the MX is unchanged, as after a restore. */
+static bool has_lost_claim(
+        const struct report_source *source, const struct route *route, const struct member *friend)
+{
+	if (route->is_confirmed || !route_is_owned_by(route, friend->key))
+		return false;
+	const struct mx_status *mx = mx_monitor_get(source->inputs->mx, route->domain);
+
+	return mx != NULL && mx_points_to_member(mx, friend->key) && !claims(friend, route->domain);
+}
+
+/* Lists up to `limit` unclaimed domains whose MX points to `friend`. Returns their number. */
+static unsigned list_unclaimed(const struct report_source *source, const struct member *friend,
+        struct accept_entry *entries, unsigned limit)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < source->unclaimed->found_count && count < limit; i++) {
+		const struct unclaimed_domain *found = &source->unclaimed->found[i];
+		const char *domain = found->name.text;
+
+		if (unclaimed_domain_points_to(found, friend->key) && !claims(friend, domain) &&
+		        routes_find(source->routes, domain) == NULL)
+			entries[count++] = (struct accept_entry){text_bytes(domain), ACCEPT_UNCLAIMED};
+	}
+	for (unsigned i = 0; i < source->routes->count && count < limit; i++) {
+		const struct route *route = &source->routes->list[i];
+
+		if (has_lost_claim(source, route, friend))
+			entries[count++] = (struct accept_entry){text_bytes(route->domain), ACCEPT_UNCLAIMED};
+	}
+	return count;
+}
+
 static void send_accept_status(const struct report_source *source, struct context *ctx, struct feed *feed,
         struct peer *peer, const struct member *friend)
 {
@@ -58,6 +104,9 @@ static void send_accept_status(const struct report_source *source, struct contex
 		if (status != ACCEPT_OK)
 			entries[message.count++] = (struct accept_entry){domain, status};
 	}
+	if (member_status == ACCEPT_OK)
+		message.count += list_unclaimed(
+		        source, friend, entries + message.count, LIST_ENTRIES_MAX - message.count);
 	feed_send_if_changed(feed, CHANNEL_ACCEPT_STATUS, ctx, peer, &message);
 }
 
@@ -141,13 +190,14 @@ static void send_reports(const void *source, struct context *ctx, struct feed *f
 }
 
 void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
-        const struct routes *routes, const struct route_inputs *inputs)
+        const struct routes *routes, const struct route_inputs *inputs,
+        const struct unclaimed_domains *unclaimed)
 {
 	struct feed_source source = {
-	        .version = routes->generation + routes->input_generation,
+	        .version = routes->generation + routes->input_generation + unclaimed->generation,
 	        .is_subscriber = feed_is_for_member,
 	        .send = send_reports,
-	        .data = &(struct report_source){routes, inputs},
+	        .data = &(struct report_source){routes, inputs, unclaimed},
 	};
 
 	feeds_run(feeds, ctx, peers, inputs->members, &source);

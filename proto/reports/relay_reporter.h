@@ -11,6 +11,7 @@
 #pragma once
 
 #include "proto/relay/routes.h"
+#include "proto/relay/unclaimed_domains.h"
 #include "proto/reports/feeds.h"
 
 /* Returns ACCEPT_OK if this relay accepts new mail for `domain` as a domain of `member`, else why not. */
@@ -19,4 +20,5 @@ enum accept_status relay_reporter_accept_status(const struct context *ctx, const
 
 /* Sends the reports that are due. `inputs` are only read. */
 void relay_reporter_run(struct feeds *feeds, struct context *ctx, const struct peers *peers,
-        const struct routes *routes, const struct route_inputs *inputs);
+        const struct routes *routes, const struct route_inputs *inputs,
+        const struct unclaimed_domains *unclaimed);

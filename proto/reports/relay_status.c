@@ -9,6 +9,7 @@
 
 static void clear_refusals(struct relay_report *report)
 {
+	domain_list_fini(&report->unclaimed);
 	free(report->refusals);
 	report->refusals = NULL;
 	report->refusal_count = 0;
@@ -68,6 +69,10 @@ static void store_refusals(
 		struct domain_name domain = domain_name_of(entry.domain);
 		struct domain_refusal *refusal;
 
+		if (entry.accept_status == ACCEPT_UNCLAIMED) {
+			domain_list_add(&report->unclaimed, entry.domain);
+			continue;
+		}
 		if (!settings_claims(ctx->settings, domain.text))
 			continue;
 		refusal = array_add(&report->refusals, &report->refusal_count, sizeof *refusal);

@@ -26,6 +26,7 @@ struct relay_report {
 
 	struct domain_refusal *refusals; /* sorted; only domains that we claim */
 	unsigned refusal_count;
+	struct domain_list unclaimed; /* domains with ACCEPT_UNCLAIMED; they expire with `refusals` */
 	int64_t refusals_expire_ms;
 
 	struct queue_stats *queued; /* sorted; a `count` of 0 describes a failed probe of our home */

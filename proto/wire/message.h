@@ -140,7 +140,8 @@ enum accept_status {
 	ACCEPT_OVER_QUOTA = 6,       /* the member's queue quota is used up (SPEC 8.12) */
 	ACCEPT_NO_HOME = 7,          /* the member's card has no home, or no pin for it */
 	ACCEPT_ON_HOLD = 8,          /* mail for the domain's previous owner is still held (SPEC 8.6) */
-	ACCEPT_STATUSES = ACCEPT_ON_HOLD + 1
+	ACCEPT_UNCLAIMED = 9,        /* the MX points to the member, but its card lacks the domain */
+	ACCEPT_STATUSES = ACCEPT_UNCLAIMED + 1
 };
 
 enum {

@@ -626,6 +626,25 @@ static void a_returning_relay_gets_time_for_its_next_probe(void **state)
 	assert_int_equal(run_after(1, JOB_OK), ALERT);
 }
 
+static void unclaimed_domains_alert_at_most_once_a_week(void **state)
+{
+	(void)state;
+	warning = (struct finding){.detail = "reported", .has_member = true, .domain = "0.test"};
+	for (uint8_t day = 0; day <= 7; day++) {
+		warning.member[0] = day;
+		warning.domain[0]++;
+		warn(FINDING_DOMAIN_UNCLAIMED);
+		assert_int_equal(run_after(DELAY_MS, JOB_OK), day % 7 == 0 ? ALERT : NOTHING);
+		restart();
+		assert_int_equal(run_after(86400 * 1000, JOB_OK), NOTHING);
+	}
+	warn(FINDING_DOMAIN_UNCLAIMED); /* a domain that stays must not silence later ones forever */
+	assert_int_equal(run_after(7 * 86400 * 1000, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+	warning.detail = "queued"; /* mail that will expire is not subject to the limit */
+	expect_one_more_alert();
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(removing_a_broken_domain_ends_its_alert), TEST(losing_yet_another_relay_alerts_again),
@@ -650,4 +669,5 @@ UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(a_recovery_notice_goes_only_where_the_alert_went),
         TEST(a_flapping_cause_cannot_postpone_an_alert_forever),
         TEST(a_domain_in_setup_does_not_hold_back_a_recovery),
-        TEST(a_returning_relay_gets_time_for_its_next_probe))
+        TEST(a_returning_relay_gets_time_for_its_next_probe),
+        TEST(unclaimed_domains_alert_at_most_once_a_week))

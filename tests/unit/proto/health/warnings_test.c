@@ -622,6 +622,57 @@ static void losing_the_only_prober_is_one_alert(void **state)
 	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_RAISED], 1);
 }
 
+static void copy_the_mx_of_luz(enum node_index node, struct job_result *result)
+{
+	struct mx_answer answer = {.domain = "new.test", .record_count = 1};
+
+	(void)node;
+	if (result->type != JOB_MX_HERE)
+		return;
+	answer.records = array_copy(cluster.world.mx, 1, sizeof *answer.records);
+	result->mx = (struct mx_result){array_copy(&answer, 1, sizeof answer), 1};
+}
+
+/* SPEC 6.2 */
+static void relays_report_a_forgotten_domain_to_its_home_only(void **state)
+{
+	(void)state;
+	cluster.tamper = copy_the_mx_of_luz;
+	core_report_deferred(cluster.nodes[EVA].core, cluster.now, "new.test");
+	assert_warnings(LUZ, "domain_unclaimed/reported eva new.test");
+	assert_warnings(EVA, "");
+	assert_null(cluster_warning(ANA, FINDING_DOMAIN_UNCLAIMED));
+	core_report_deferred(cluster.nodes[ANA].core, cluster.now, "new.test");
+	cluster_raise_alert(LUZ, FINDING_DOMAIN_UNCLAIMED);
+	assert_int_equal(cluster_view(LUZ).warning_count, 1);
+	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_MAIL_ARRIVES);
+}
+
+static void the_local_relay_reports_a_forgotten_domain_too(void **state)
+{
+	(void)state;
+	cluster.tamper = copy_the_mx_of_luz;
+	core_report_deferred(cluster.nodes[LUZ].core, cluster.now, "new.test");
+	assert_warnings(LUZ, "domain_unclaimed/reported luz new.test");
+}
+
+/* SPEC 6.2 */
+static void a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not(void **state)
+{
+	static const struct domain_name older = {"older.test"};
+
+	(void)state;
+	cluster.nodes[LUZ].settings.domains = &older;
+	for (unsigned starts = 0; starts < 2; starts++) {
+		cluster_reboot(LUZ);
+		cluster_run(120);
+		assert_null(cluster_warning(LUZ, FINDING_DOMAIN_UNCLAIMED));
+	}
+	cluster_restart(LUZ);
+	cluster_run(120);
+	assert_non_null(cluster_warning(LUZ, FINDING_DOMAIN_UNCLAIMED));
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
         CLUSTER_TEST(reports_host_status_as_warnings),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
@@ -651,4 +702,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         cmocka_unit_test(an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail),
         CLUSTER_TEST(relay_that_only_a_friend_reaches_still_alerts),
         CLUSTER_TEST(a_publisher_that_cannot_probe_does_not_alarm_the_other),
-        CLUSTER_TEST(losing_the_only_prober_is_one_alert))
+        CLUSTER_TEST(losing_the_only_prober_is_one_alert),
+        CLUSTER_TEST(relays_report_a_forgotten_domain_to_its_home_only),
+        CLUSTER_TEST(the_local_relay_reports_a_forgotten_domain_too),
+        CLUSTER_TEST(a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not))

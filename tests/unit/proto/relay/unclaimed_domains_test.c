@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "proto/monitors/unclaimed_domains.h"
+#include "proto/relay/unclaimed_domains.h"
 #include "proto/util/alloc.h"
 #include "tests/unit/support/fixtures.h"
 
@@ -51,6 +51,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
+	unclaimed_domains_fini(&unclaimed);
 	node_fini(&ctx, &members);
 	return 0;
 }
@@ -88,7 +89,7 @@ static void run_after(int64_t ms)
 	struct effect effect;
 
 	ctx.now.mono_ms += ms;
-	unclaimed_domains_run(&unclaimed, &ctx);
+	unclaimed_domains_run(&unclaimed, &ctx, &members);
 	tasks_run(&ctx);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect_is_job(&effect, JOB_MX_HERE))
