@@ -16,17 +16,20 @@ import pytest
 
 from tests.e2e import outbound_setup
 from tests.e2e.clock import Clock
-from tests.e2e.scenario import LUZ
+from tests.e2e.scenario import LUZ, SHOP
 from tests.e2e.test_outbound import add_vps, join
 from tests.support import smtp
 from tests.support.community import AS_MONITORING_USER, RELAY, SECONDS, UNITS, Community, finding_names
+from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, mailbox_messages
+from tests.support.world import EXTERNAL_SENDER, NET, REGISTRAR, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
 
 RELAYS = ("vps", "ana", "rosa")
 SESSIONS = 4  # at each relay that is overloaded
+MARTA = f"marta@{LUZ}"
+CLIENTS = ("203.0.113.101", "203.0.113.102", "203.0.113.103")
 
 
 def publish(community, mx=None, senders=("vps", "ana")):
@@ -151,6 +154,108 @@ def test_capture_by_overload_raises_one_alert_that_names_the_remaining_relay(com
         alert = receive_alert(community, operator_mail, "arrives only through vps.")
     assert "overloading" in alert and "cutting" not in alert
     assert alerts_in(operator_mail(community)) == [alert]
+
+
+def alert_causes(community):
+    """Retests luz, and returns what would send an alert if it lasted."""
+    return [each["cause"] for each in community.check("luz")["alert_subjects"]]
+
+
+def wait_until_quiet(community):
+    wait_until("nothing at luz would alert", lambda: not alert_causes(community), SECONDS, interval=2)
+
+
+def test_a_forgotten_domain_alerts_at_the_home(community):
+    """SPEC 6.2"""
+    wait_until_quiet(community)
+    community.set_zone(SHOP, f"@ MX 10 {community.status('luz')['mx_label']}.{LUZ}.")
+    community.registrar.sh("systemctl restart unbound")
+    for domain in ("outside.example", SHOP):  # the first is just an attempt to relay
+        assert smtp.rcpt(f"marta@{domain}", to=community["vps"].public, machine=community.external)[0] == "4"
+    finding = community.wait_for_finding("luz", "domain_unclaimed")
+    assert fix_commands(finding["remedy"]) == [f"meshctl domain add {SHOP}"]
+    assert community.status("luz")["headline"].startswith("OK")
+    alert = receive_alert(community, operator_mail, "a domain that you have not added")
+    assert SHOP not in alert and "?" not in alert
+    community.run("luz", f"meshctl domain add {SHOP} && meshctl domain remove {SHOP}")
+    wait_until_quiet(community)
+
+
+def test_an_exit_without_a_resolver_is_bypassed_and_alerts(community):
+    """SPEC 8.15"""
+    vps, luz = community["vps"], community["luz"]
+    luz.run("sendmail", "-f", MARTA, "nico@mistyped.example", input="\n")
+    wait_until("it bounces", lambda: "mistyped.example" in str(postmaster_mail(community)), SECONDS)
+    assert not alert_causes(community)
+
+    resolvers = vps.read("/etc/resolv.conf")
+    vps.sh(": >/etc/resolv.conf; timeout 2 meshctl check", check=False)
+    wait_for_problems(community, "exit_fails/probe")
+    assert "resolver" in community.wait_for_finding("luz", "exit_fails")["reason"]
+    assert "blocked" not in luz.sh("meshctl status", check=False) + vps.sh("meshctl status", check=False)
+    for _ in range(4):
+        luz.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: via ana\n\n")
+    wait_until("all arrive", lambda: str(operator_mail(community)).count("Subject: via ana") == 4, SECONDS)
+    receive_alert(community, operator_mail, "WARNING: you cannot send mail through vps")
+    vps.write("/etc/resolv.conf", resolvers)
+    wait_until_quiet(community)
+
+
+def answer_messages_with(community, action):
+    setting = f"smtpd_end_of_data_restrictions=check_client_access static:{{{action}}}"
+    community["luz"].sh(f"postconf -e '{setting}'; systemctl restart postfix")
+
+
+def send_from_each_client(community):
+    """Returns the set of reply codes."""
+    codes = set()
+    for client in CLIENTS:
+        with smtp.Session(to=community["vps"].public, source=client, machine=community.external) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            codes.add(session.submit(MARTA, sender=f"user{client}@outside.example")[:3])
+    return codes
+
+
+@pytest.mark.remedy("mta_internal_error")
+def test_server_errors_alert_but_rejected_spam_does_not(community):
+    luz = community["luz"]
+    for client in CLIENTS:
+        community.external.sh(f"ip address add {client}/32 dev wan")
+    answer_messages_with(community, "554 5.7.1 Spam")
+    assert send_from_each_client(community) == {"554"} and not alert_causes(community)
+
+    luz.sh("systemctl stop postfix")
+    assert send_from_each_client(community) == {"250"}
+    answer_messages_with(community, "554 5.0.0 Internal server error")
+    community.wait_for_output("luz", "meshctl check", "WARNING: your mail server is rejecting mail")
+    assert {each["client"] for each in community.quarantine("luz")} >= set(CLIENTS)
+    assert "delivered" not in receive_alert(community, operator_mail, "internal error")
+
+    stop, *resume = fix_commands(community.wait_for_finding("luz", "mta_internal_error")["remedy"])
+    community.run("luz", stop)
+    assert send_from_each_client(community) == {"250"}
+    answer_messages_with(community, "OK")
+    community.run("luz", " && ".join(resume))
+    community.clock.restart_meshd()  # the ingress has restarted with the real clock
+    community.wait_for_output("luz", "meshctl check", "queued messages, most recently")
+    wait_until_quiet(community)
+
+
+@pytest.mark.remedy("mx_host_added")
+def test_an_mx_added_while_meshd_is_down_alerts_unless_it_is_a_backup(community):
+    def add_while_down(record):
+        community["luz"].sh(f"systemctl stop meshd@{NET}")
+        community.add_records(LUZ, record)
+        community.clock.restart_meshd()
+
+    add_while_down(f"@ MX 90 backup\nbackup A {REGISTRAR}")
+    community.wait_until_mail_arrives("luz")
+    assert not alert_causes(community)
+    add_while_down("@ MX 1 ns.example.")
+    community.wait_for_finding("luz", "mx_host_added")
+    receive_alert(community, operator_mail, "has a new record, MX 1 ns.example.")
+    publish(community)
+    wait_until_quiet(community)
 
 
 def test_a_dead_relay_is_a_warning(community):
