@@ -120,6 +120,20 @@ def test_tries_relaying_from_an_unused_vpn_address(home, start):
     assert [seen.client for seen in server.dialogues if seen.client.startswith("10.")] == ["10.66.0.5"]
 
 
+def test_filtered_address_needs_no_test_if_its_socket_has_denied_relaying(home, start):
+    start(rig.Server, PORT, "::").replies = {RELAYING: DENIED}
+    rule = f"ip daddr {rig.ROSA_VPN} tcp dport {PORT} reject with tcp reset"
+    nft(f"table ip t {{ chain c {{ type filter hook input priority 0; {rule}; }}; }}")
+    assert report(home)["open_relay"]["result"] == "passed"
+
+
+def test_incomplete_open_relay_check_quotes_the_failure_rather_than_a_denial(home, start):
+    start(rig.Server, PORT, f"::ffff:{rig.HOME_VPN}").replies = {RELAYING: DENIED}
+    start(rig.Server, PORT, f"::ffff:{rig.ROSA_VPN}").replies = {RELAYING: "451 4.3.5 Broken"}
+    found = report(home)["open_relay"]
+    assert (found["result"], found["reason"]) == ("not_run", "451 4.3.5 Broken")
+
+
 def test_no_check_passes_without_server(home):
     found = report(home, "luz.test")
     assert (found["ipv4"]["result"], found["ipv4"]["reason"]) == ("failed", "connection-refused")

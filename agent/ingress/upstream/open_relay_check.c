@@ -20,13 +20,13 @@ struct open_relay_check {
 	void *context;
 
 	struct local_networks networks;
-	unsigned next;               /* index in `networks` */
-	unsigned first_new_refusal;  /* first entry in `plan.refusals` added by this run */
-	struct address address;      /* address being probed */
-	struct proxy_refusal proxy;  /* identifies the listener on `address` */
-	uint32_t hung_listener;      /* inode of a listener that timed out; skipped from then on */
-	bool is_without_dns;         /* retrying with OPEN_RELAY_RECIPIENT_WITHOUT_DNS */
-	enum open_relay_result best; /* most conclusive answer so far, quoted in `result.reason` */
+	unsigned next;              /* index in `networks` */
+	unsigned first_new_refusal; /* first entry in `plan.refusals` added by this run */
+	struct address address;     /* address being probed */
+	struct proxy_refusal proxy; /* identifies the listener on `address` */
+	uint32_t hung_listener;     /* inode of a listener that timed out; skipped from then on */
+	bool is_without_dns;        /* retrying with OPEN_RELAY_RECIPIENT_WITHOUT_DNS */
+	uint32_t denying_listeners[UPSTREAM_FAMILIES]; /* inode of the last listener that denied relaying */
 	struct open_relay_check_result result;
 };
 
@@ -88,30 +88,39 @@ static void probe_next(struct open_relay_check *test)
 	free(test);
 }
 
+/* Returns true if a probe without a conclusive reply leaves a server untested. */
+static bool is_unanswered(const struct open_relay_check *test, const struct exchange_result *result)
+{
+	if (result->local_path != LOCAL_PATH_NONE)
+		return true;
+	/* A VPN's anti-spoofing rule can also hide a server behind DNAT, which has no listener here. */
+	if (test->proxy.listener == 0)
+		return test->plan.vpn_client.length > 0 && result->timed_out;
+	/* wg-quick drops our probe of the tunnel's address, but the socket may have replied at another. */
+	return test->proxy.listener != test->denying_listeners[upstream_family_of(&test->address)];
+}
+
 static void on_result(void *context, const struct exchange_result *result)
 {
 	struct open_relay_check *test = context;
 	struct open_relay_check_result *total = &test->result;
 	enum open_relay_result answer = open_relay_classify(result);
-	/* A VPN's anti-spoofing rule can also hide a server behind DNAT, which has no listener here. */
-	bool is_dropped_on_vpn = test->plan.vpn_client.length > 0 && result->timed_out;
 
 	if (answer == OPEN_RELAY_UNKNOWN_DOMAIN && !test->is_without_dns) {
 		probe_address(test, true);
 		return;
 	}
-	if (answer >= test->best) {
-		test->best = answer;
+	if (answer == OPEN_RELAY_CONFIRMED || total->relaying_count + total->unanswered_count == 0)
 		total->reason = exchange_reason(result);
-	}
 	if (answer == OPEN_RELAY_CONFIRMED) {
 		*(struct address *)array_add(&total->relaying, &total->relaying_count, sizeof test->address) =
 		        test->address;
 	} else if (answer != OPEN_RELAY_INCONCLUSIVE) {
 		total->refused_count++;
+		test->denying_listeners[upstream_family_of(&test->address)] = test->proxy.listener;
 		if (result->local_path == LOCAL_PATH_PROXY)
 			proxy_refusals_add(test->plan.refusals, &test->proxy);
-	} else if (result->local_path != LOCAL_PATH_NONE || test->proxy.listener != 0 || is_dropped_on_vpn) {
+	} else if (is_unanswered(test, result)) {
 		total->unanswered_count++;
 		if (result->timed_out)
 			test->hung_listener = test->proxy.listener;

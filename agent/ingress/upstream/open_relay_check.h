@@ -18,7 +18,7 @@ struct open_relay_check_result {
 	unsigned relaying_count;
 	unsigned refused_count;
 	unsigned unanswered_count; /* addresses with a listener but no conclusive reply */
-	struct reason reason;      /* the most conclusive reply, or the last failure */
+	struct reason reason;      /* from a relaying address, else an unanswered one, else the last */
 };
 
 /* Receives the result, borrowed. */
