@@ -78,6 +78,8 @@ static const char *const relay_probe_statuses[] = {
         [RELAY_PROBE_WRONG_HOST] = "wrong-host",
         [RELAY_PROBE_CONFIRMED] = "confirmed",
         [RELAY_PROBE_WRONG_TLS_KEY] = "wrong-tls-key",
+        [RELAY_PROBE_INTERNAL] = "internal",
+        [RELAY_PROBE_OWN_SERVER] = "own-server",
 };
 
 static const struct field relay_probe_result_fields[] = {

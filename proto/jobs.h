@@ -154,11 +154,13 @@ enum relay_probe_status {
 	RELAY_PROBE_WRONG_HOST,    /* a server accepted or rejected without returning the key */
 	RELAY_PROBE_CONFIRMED,     /* the server returned the key and presented a pinned TLS key */
 	RELAY_PROBE_WRONG_TLS_KEY, /* the TLS key is not pinned, so DANE would fail (SPEC 11.2) */
+	RELAY_PROBE_INTERNAL,      /* like CONFIRMED, but the relay saw a private client address */
+	RELAY_PROBE_OWN_SERVER,    /* like WRONG_HOST, but the port is forwarded to our own mail server */
 };
 
 struct relay_probe_result {
 	enum relay_probe_status status;
-	struct reason reason; /* what went wrong; unset if RELAY_PROBE_CONFIRMED */
+	struct reason reason; /* what went wrong; unset if the relay was identified */
 };
 
 /* --- JOB_CANARY --- */

@@ -86,7 +86,7 @@ bool health_is_publisher(const struct health_inputs *inputs, const uint8_t key[K
 bool health_is_reached(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
-	if (reachability_get(inputs->reachability, relay, FAMILY_IPV4)->reach == REACH_REACHED)
+	if (probe_result_is_verified(reachability_get(inputs->reachability, relay, FAMILY_IPV4)))
 		return true;
 	if (reachability_shows_unreachable(inputs->reachability, relay))
 		return false;

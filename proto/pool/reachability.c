@@ -192,6 +192,11 @@ bool reachability_prepare(struct reachability *reachability, const struct contex
 
 /* --- Derived state --- */
 
+bool probe_result_is_verified(const struct probe_result *result)
+{
+	return result->reach == REACH_REACHED && !result->is_internal;
+}
+
 static int compare_entries(const void *a, const void *b)
 {
 	return memcmp(a, b, REACHED_ENTRY_SIZE);
@@ -208,7 +213,7 @@ static void list_reached(struct reachability *reachability, const struct members
 		for (unsigned i = 0; i < members->ranked_count; i++) {
 			const struct member *relay = members->ranked[i];
 
-			if (reachability_get(reachability, relay, family)->reach == REACH_REACHED &&
+			if (probe_result_is_verified(reachability_get(reachability, relay, family)) &&
 			        reachability->reached_count < REACHED_ENTRIES_MAX)
 				memcpy(reachability->reached[reachability->reached_count++],
 				        relay->reached_entries[family], REACHED_ENTRY_SIZE);
@@ -277,11 +282,11 @@ bool reachability_all_failed(const struct reachability *reachability)
 	bool has_failed = false;
 
 	for (unsigned i = 0; i < reachability->target_count; i++) {
-		enum reach reach = reachability->targets[i].results[FAMILY_IPV4].reach;
+		const struct probe_result *result = &reachability->targets[i].results[FAMILY_IPV4];
 
-		if (reach == REACH_REACHED)
+		if (probe_result_is_verified(result))
 			return false;
-		has_failed |= reach != REACH_UNPROBED;
+		has_failed |= result->reach == REACH_SILENT || result->reach == REACH_WRONG_HOST;
 	}
 	return has_failed;
 }
@@ -304,6 +309,8 @@ static void log_status(struct context *ctx, const uint8_t relay[KEY_SIZE], const
 	        [RELAY_PROBE_WRONG_HOST] = "wrong-host",
 	        [RELAY_PROBE_CONFIRMED] = "reached",
 	        [RELAY_PROBE_WRONG_TLS_KEY] = "wrong-tls-key",
+	        [RELAY_PROBE_INTERNAL] = "internal",
+	        [RELAY_PROBE_OWN_SERVER] = "own-server",
 	};
 
 	context_event(ctx, &(struct event){.code = EVENT_PROBE_CHANGED,
@@ -313,13 +320,26 @@ static void log_status(struct context *ctx, const uint8_t relay[KEY_SIZE], const
 	                           .reason = outcome->reason});
 }
 
+/*
+ * Reduces the outcome of a probe to what it means for DNS (SPEC 11.3). A port that is forwarded to our own
+ * mail server is harmless to us, but a publisher also speaks for members whose mail would bounce there.
+ */
+static enum relay_probe_status status_for_dns(const struct context *ctx, enum relay_probe_status status)
+{
+	if (status == RELAY_PROBE_OWN_SERVER && is_publisher(ctx))
+		return RELAY_PROBE_WRONG_HOST;
+	return status == RELAY_PROBE_INTERNAL ? RELAY_PROBE_CONFIRMED : status;
+}
+
 /* Returns the `reach` of `result` after a probe that has ended with `status` (SPEC 11.3). */
 static enum reach next_reach(
         const struct probe_result *result, enum relay_probe_status status, bool is_dynamic)
 {
 	if (status == RELAY_PROBE_CONFIRMED)
 		return REACH_REACHED;
-	/* An unrelated server that stops answering may come back, so only a success clears this state. */
+	if (status == RELAY_PROBE_OWN_SERVER)
+		return REACH_SILENT;
+	/* An unrelated server that stops answering may come back, so silence does not clear this state. */
 	if (status == RELAY_PROBE_WRONG_HOST || result->reach == REACH_WRONG_HOST)
 		return REACH_WRONG_HOST;
 	/* At a dynamic address, an earlier success says nothing about who has the address now. */
@@ -352,7 +372,8 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 	struct member *relay = members_find(members, subject.data);
 	enum family family = (enum family)subject.data[KEY_SIZE];
 	struct probe_result *result = &find_target(reachability, subject.data)->results[family];
-	bool is_success = job->error == JOB_OK && outcome->status == RELAY_PROBE_CONFIRMED;
+	enum relay_probe_status status = status_for_dns(ctx, outcome->status);
+	bool is_success = job->error == JOB_OK && status == RELAY_PROBE_CONFIRMED;
 	bool is_dynamic = relay != NULL && relay->card.has_dynamic_address;
 
 	if (is_success && relay != NULL) {
@@ -369,13 +390,15 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 		result->failing_ms = result->probed_ms;
 	/* A probe that could not run shows nothing about the address. */
 	if (job->error == JOB_OK) {
-		enum reach reach = next_reach(result, outcome->status, is_dynamic);
+		enum reach reach = next_reach(result, status, is_dynamic);
 
 		if (!result->has_status || result->status != outcome->status)
 			log_status(ctx, subject.data, &result->address, outcome);
 		reachability->generation += reach != result->reach;
 		result->reach = reach;
-		result->was_reached |= reach == REACH_REACHED;
+		if (is_success)
+			result->is_internal = outcome->status == RELAY_PROBE_INTERNAL && !is_publisher(ctx);
+		result->was_reached |= probe_result_is_verified(result);
 		result->has_status = true;
 		result->status = outcome->status;
 		result->reason = outcome->reason;

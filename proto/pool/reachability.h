@@ -38,8 +38,16 @@ struct probe_result {
 	int64_t failing_ms;             /* when the current run of failures began */
 	int64_t reconnected_ms;         /* when the relay's session last came up during those failures */
 	enum reach reach;               /* conclusion from all probes so far */
-	bool was_reached;               /* at least one probe succeeded */
+	bool was_reached;               /* the address has been verified at least once */
+	/*
+	 * The latest success came through a tunnel or a LAN. Never set at a publisher, because members take a
+	 * relay that its beacon omits to be down.
+	 */
+	bool is_internal;
 };
+
+/* Returns true if our probes reach the relay over the Internet. For display only; DNS follows `reach`. */
+bool probe_result_is_verified(const struct probe_result *result);
 
 struct probe_target {
 	uint8_t key[KEY_SIZE];
@@ -93,7 +101,7 @@ void reachability_refresh(struct reachability *reachability, const struct contex
 const struct probe_result *reachability_get(
         const struct reachability *reachability, const struct member *relay, enum family family);
 
-/* Returns true if we probed at least one relay and reached none. */
+/* Returns true if our probes of some relay fail, and we reach none over the Internet. */
 bool reachability_all_failed(const struct reachability *reachability);
 
 /*

@@ -21,6 +21,7 @@ enum {
 	SMTP_SUBJECT_ADDRESSING = 1,
 	SMTP_SUBJECT_MAILBOX = 2,
 	SMTP_SUBJECT_SYSTEM = 3,
+	SMTP_SUBJECT_NETWORK = 4,
 };
 
 /* A parsed reply. Zero it before adding the first line. */

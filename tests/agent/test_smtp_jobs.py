@@ -72,6 +72,7 @@ def serving(handle, address=OTHER, connections=1, port=25):
     with socket.create_server((address, port)) as listener:
         threading.Thread(target=accept, daemon=True).start()
         yield
+        listener.shutdown(socket.SHUT_RD)  # a pending accept() would keep the port
 
 
 def scripted(changes, received=None):
@@ -419,6 +420,29 @@ def test_relay_with_its_key_and_its_pin_is_confirmed(job, pin):
     with serving(scripted({})):
         assert summary(job("relay-probe", **relay_request(pin))) == "confirmed\n"
     assert summary(job("relay-probe", **relay_request(pin))) == "unreachable (connection-refused)\n"
+
+
+def test_relay_that_sees_a_private_client_is_reached_internally(job, pin):
+    """SPEC 11.2"""
+    with serving(scripted({"RCPT TO:<mesh-probe@": f"550 5.4.0 carried by {KEY}"})):
+        assert summary(job("relay-probe", **relay_request(pin))) == "internal\n"
+
+
+@pytest.mark.parametrize(
+    "ours, theirs, status",
+    [
+        ("220 mail.luz.test ESMTP", "220-mail.luz.test Wait\r\n220 mail.luz.test", "own-server"),
+        ("220 mail.luz.test ESMTP", "220 mail.ana.test ESMTP", "wrong-host"),
+        ("220 debian ESMTP", "220 debian ESMTP", "wrong-host"),
+        ("220 localhost.localdomain", "220 localhost.localdomain", "wrong-host"),
+    ],
+)
+def test_probe_recognizes_a_port_forwarded_to_our_own_server(job, pin, configure, ours, theirs, status):
+    """SPEC 11.3"""
+    configure("home localhost 26")
+    with serving(scripted({"greeting": theirs, "MAIL": "554 No"})):
+        with serving(scripted({"greeting": ours}), "127.0.0.1", port=26):
+            assert job("relay-probe", **relay_request(pin))["status"] == status
 
 
 @pytest.fixture

@@ -5,6 +5,7 @@
  *
  * Results depend on reply codes, enhanced status codes, host names and keys, never on reply wording.
  */
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -22,19 +23,60 @@ enum {
 	REMOTE_TIMEOUT_MS = 50000,
 	CANARY_TIMEOUT_MS = 30000,
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
+	REPLY_SERVICE_READY = 220,
 	REPLY_SERVICE_UNAVAILABLE = 421,
 };
 
 /* --- A relay, from outside (SPEC 11) --- */
 
-/* Opens a session as an external sender does, up to and including EHLO. */
-static enum smtp_status greet(
-        struct smtp_session *session, const char *own_name, const struct address *address)
+/* Returns the host name in a 220 greeting (RFC 5321 4.2), or "" for any other reply. */
+static struct domain_name greeting_name(const struct smtp_reply *greeting)
 {
-	enum smtp_status status =
-	        smtp_open(session, NULL, &(struct endpoint){*address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
+	struct domain_name name = {""};
 
-	return status == SMTP_OK ? smtp_hello(session, own_name) : status;
+	if (greeting->code == REPLY_SERVICE_READY) {
+		const char *text = greeting->text + strcspn(greeting->text, " ");
+
+		text += strspn(text, " ");
+		snprintf(name.text, sizeof name.text, "%.*s", (int)strcspn(text, " "), text);
+	}
+	return name;
+}
+
+/* Returns true for a host name that unrelated servers may share, such as an installer's default. */
+static bool is_stock_name(const char *name)
+{
+	static const char *const patterns[] = {"localhost.*", "*.local", "*.localdomain", "*.lan", "*.home",
+	        "*.internal", "*.example.???", NULL};
+
+	for (const char *const *pattern = patterns; *pattern != NULL; pattern++) {
+		if (fnmatch(*pattern, name, 0) == 0)
+			return true;
+	}
+	return strchr(name, '.') == NULL;
+}
+
+/*
+ * Returns true if our own mail server greets with `name`. An impostor gains nothing by copying the name,
+ * since deferring the probe has the same effect. A server that the `home` setting gives by name is not asked.
+ */
+static bool is_own_server(const struct settings *settings, const char *name)
+{
+	const struct home_server *home = &settings->home_server;
+	struct endpoint server = {loopback_address, home->port != 0 ? home->port : SMTP_PORT};
+	struct smtp_session session;
+
+	if (is_stock_name(name))
+		return false;
+	if (home->host[0] != '\0' &&
+	        address_parse(home->host, strlen(home->host), &server.address) != RESULT_OK)
+		return false;
+	if (home->uses_proxy)
+		smtp_open_with_proxy_header(&session, &server, LOCAL_GREETING_TIMEOUT_MS);
+	else
+		smtp_open(&session, NULL, &server, LOCAL_GREETING_TIMEOUT_MS);
+	smtp_close(&session);
+	return strcmp(greeting_name(&session.reply).text, name) == 0;
 }
 
 /* Returns true for an acceptance or permanent rejection, after which a sender tries no other address. */
@@ -66,6 +108,8 @@ static void identify_relay(struct smtp_session *session, const char *own_name,
 	} else if (!has_member_key) {
 		found->status = RELAY_PROBE_INCONCLUSIVE;
 		found->reason = smtp_reply_reason(&session->reply);
+	} else if (session->reply.subject == SMTP_SUBJECT_NETWORK) {
+		found->status = RELAY_PROBE_INTERNAL;
 	} else {
 		found->status = RELAY_PROBE_CONFIRMED;
 	}
@@ -77,8 +121,12 @@ void job_relay_probe(
 	const struct relay_probe_request *probe = &request->relay_probe;
 	struct relay_probe_result *found = &result->relay_probe;
 	struct smtp_session session;
-	enum smtp_status status = greet(&session, worker->helo_name.text, &probe->address);
+	enum smtp_status status =
+	        smtp_open(&session, NULL, &(struct endpoint){probe->address, SMTP_PORT}, REMOTE_TIMEOUT_MS);
+	struct domain_name name = greeting_name(&session.reply);
 
+	if (status == SMTP_OK)
+		status = smtp_hello(&session, worker->helo_name.text);
 	if (status == SMTP_OK) {
 		identify_relay(&session, worker->helo_name.text, probe, found);
 	} else {
@@ -88,6 +136,8 @@ void job_relay_probe(
 		found->reason = smtp_reply_reason(&session.reply);
 	}
 	smtp_close(&session);
+	if (found->status == RELAY_PROBE_WRONG_HOST && is_own_server(&worker->config->settings, name.text))
+		found->status = RELAY_PROBE_OWN_SERVER;
 }
 
 /* --- A canary (SPEC 11.4, 11.5) --- */

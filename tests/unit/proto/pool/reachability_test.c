@@ -335,6 +335,44 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_int_equal(reachability.reached_count, 1); /* her pool may have no publisher yet */
 }
 
+/* SPEC 11.3 */
+static void a_probe_through_a_tunnel_is_neither_proof_nor_failure(void **state)
+{
+	(void)state;
+	ctx.settings->publish = false;
+	answer_after(0, &luz, RELAY_PROBE_INTERNAL);
+	assert_false(probe_result_is_verified(result_of(&luz)));
+	assert_int_equal(reachability.reached_count, 0);
+	assert_false(reachability_all_failed(&reachability));
+	assert_false(reachability_shows_unreachable(&reachability, entry(&luz)));
+
+	reachability_refresh(&reachability, &ctx);
+	answer_after(100000, &luz, RELAY_PROBE_CONFIRMED);
+	assert_int_equal(reachability.reached_count, 1);
+}
+
+/* SPEC 11.3 */
+static void a_publisher_keeps_a_relay_on_its_own_lan(void **state)
+{
+	(void)state;
+	answer_after(0, &paz, RELAY_PROBE_INTERNAL);
+	answer_after(100000, &paz, RELAY_PROBE_INTERNAL);
+	assert_int_equal(result_of(&paz)->reach, REACH_REACHED);
+	assert_int_equal(reachability.reached_count, 1);
+}
+
+/* SPEC 11.3 */
+static void our_own_server_is_a_wrong_host_only_for_a_publisher(void **state)
+{
+	(void)state;
+	answer_after(0, &paz, RELAY_PROBE_OWN_SERVER);
+	assert_int_equal(result_of(&paz)->reach, REACH_WRONG_HOST);
+	ctx.settings->publish = false;
+	answer(&luz, RELAY_PROBE_WRONG_HOST);
+	answer_after(15000, &luz, RELAY_PROBE_OWN_SERVER);
+	assert_int_equal(result_of(&luz)->reach, REACH_SILENT);
+}
+
 static void report_reachable(const struct person *publisher, const struct person *relay)
 {
 	struct beacon beacon = {
@@ -592,6 +630,9 @@ UNIT_MAIN(CASE(a_relay_is_silent_after_30_seconds_of_failures), CASE(success_res
         CASE(all_failed_requires_a_failure_and_no_success), CASE(only_a_change_of_status_is_logged),
         CASE(a_probe_in_flight_is_not_credited_to_a_new_address),
         CASE(other_members_probe_only_their_own_relays),
+        CASE(a_probe_through_a_tunnel_is_neither_proof_nor_failure),
+        CASE(a_publisher_keeps_a_relay_on_its_own_lan),
+        CASE(our_own_server_is_a_wrong_host_only_for_a_publisher),
         CASE(publisher_report_lasts_five_minutes_and_is_not_a_probe),
         CASE(a_refresh_during_a_probe_starts_another), CASE(slow_fake_relays_do_not_delay_other_jobs),
         CASE(fake_tarpits_do_not_starve_real_relays),
