@@ -172,7 +172,9 @@ void print_next_step(FILE *out, const json_t *view)
 		print_wrapped_with(out, 0,
 		        _("Next, write to postmaster@%s from another provider, and run:\n"
 		          "  meshctl check\n"
-		          "If nothing arrives, check that the relay's port 25 is open."),
+		          "If nothing arrives, check that the relay's port 25 is open. If the message "
+		          "arrives but is not counted, run this on the relay:\n"
+		          "  {remote}meshctl doctor"),
 		        field_word(cause, "domain"));
 	else if (has_cause(view, "relay_not_connected"))
 		print_first_contact_help(out, cause);

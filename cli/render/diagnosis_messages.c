@@ -963,7 +963,7 @@ const struct message_template diagnosis_templates[] = {
                 .remedy = N_("Send a message from an outside account to postmaster@{domain}.\n"
                              "Then check again:\n"
                              "  meshctl check\n"
-                             "If it doesn't arrive, run this on {member}:\n"
+                             "If it doesn't arrive or is not counted, run this on {member}:\n"
                              "  {remote}meshctl doctor\n"
                              "If it arrives through another MX host, allow outgoing connections to port 25 "
                              "on this machine."),
@@ -1003,7 +1003,10 @@ const struct message_template diagnosis_templates[] = {
                            "stay out of DNS."),
                 .quote = N_("That server replied:"),
                 .remedy = N_("On {member}, set the correct address:\n"
-                             "  {remote}meshctl config set public_address ADDRESS"),
+                             "  {remote}meshctl config set public_address ADDRESS\n"
+                             "If the address is right, port 25 may be forwarded. To find out, run this on "
+                             "{member}:\n"
+                             "  {remote}meshctl doctor"),
                 .self_remedy = N_("Set the correct address:\n"
                                   "  meshctl config set public_address ADDRESS"),
         },

@@ -46,6 +46,12 @@ const struct message_template fact_templates[] = {
                 .remedy = "  meshctl setup {part}",
         },
         {
+                .code = "port25_forwarded",
+                .headline = N_("mail is bypassing the relay"),
+                .text = "{note}",
+                .remedy = "{steps}",
+        },
+        {
                 .code = "loopback_filtered",
                 .headline = N_("your firewall is filtering loopback traffic"),
                 .text = N_("The firewall must accept all packets on lo, not just those from 127.0.0.0/8. "

@@ -83,6 +83,70 @@ is_blocked() {
 	[ -n "$firewall_fix" ]
 }
 
+# --- NAT rules that forward a port elsewhere, such as into a tunnel ---
+
+SWITCH_MANUAL=$datadir/doc/meshd/doc/how-to/switch.md
+
+# follow_nat <RULES: runs nat-rules.awk on the connection that redirections describes.
+follow_nat() {
+	awk -f "$share/nat-rules.awk" -v family="$family" -v interface="$interface" -v address="$address" \
+		-v port="$nat_port"
+}
+
+# redirections ip|ip6 ADDRESS PORT: prints "ADDRESS PORT PROGRAM: RULE" for the rules that redirect
+# connections from the Internet to this local address. nft also lists iptables' rules, but not as their owner
+# wrote them, so it comes last.
+redirections() (
+	family=$1 address=$2 nat_port=$3
+	[ -n "$address" ] || return 0
+	interface=$(ip -o address show to "$address" | awk '{ print $2; exit }')
+	for program in "${family}tables" "${family}tables-legacy" "${family}tables-nft" nft; do
+		if [ "$program" = nft ]; then nft list ruleset; else "$program-save"; fi 2>/dev/null |
+			follow_nat | sed "s/^[^ ]* [^ ]*/& $program:/"
+	done | awk '!is_seen[$1, $2]++'
+)
+
+# is_own_container ADDRESS: succeeds if ADDRESS may be our mail server's container, which meshd monitors. It
+# must be on a bridge or veth device without a default route. Without mailboxes, a container is a tunnel.
+is_own_container() (
+	[ -n "$domains" ] || return
+	device=$(ip -json route get "$1" 2>/dev/null | jq -r '.[0] | select(.gateway == null).dev')
+	[ -n "$device" ] && [ -z "$(ip route show default dev "$device")" ] &&
+		ip -details -json link show dev "$device" |
+		jq -e '.[0].linkinfo.info_kind | IN("bridge", "veth")' >/dev/null
+)
+
+# forwarding_rules PORT: prints the NAT rules that send this public port to another machine or another port.
+# An old MX name may have an IPv6 address even if the relay has none, so all of them count.
+forwarding_rules() {
+	{
+		redirections ip "$(local_address_for "${public4:-192.0.2.1}")" "$1"
+		ip -6 -o address show to 2000::/3 | awk -F '[ /]+' '{ print $4 }' | while read -r own; do
+			redirections ip6 "$own" "$1"
+		done
+	} | while read -r new_address new_port rule; do
+		[ "$new_port" != "$1" ] || ! (has_address "$new_address" 2>/dev/null) || continue
+		is_own_container "$new_address" || printf '%s\n' "$rule"
+	done | sort -u
+}
+
+# describe_forwarding RULES
+describe_forwarding() {
+	info "A NAT rule forwards port 25 past the relay, so no mail is queued in an outage:"
+	quote "$1"
+}
+
+print_forwarding_fix() {
+	[ -z "$vpn" ] || [ -z "$(forwarding_rules 655)" ] ||
+		info "Port 655 is forwarded too. The VPN needs it, so exempt it now, for TCP and UDP."
+	info "Keep forwarding port 25 until the relay routes every domain that uses the rule, and any TLSA \
+		record or MTA-STS policy for the old MX name accepts the relay's certificate. To see the \
+		routes, run:
+		  meshctl route list
+		Then take only port 25 out of the rule, and out of the file that restores it at boot. For \
+		the steps, see %s" "$SWITCH_MANUAL"
+}
+
 # --- The lo interface, which the ingress uses to connect from external clients' addresses ---
 
 # filtering_chains: prints "FAMILY TABLE CHAIN HOOK" for each nftables chain that may drop IPv4 on lo. Skips

@@ -18,6 +18,8 @@ part=relay
 
 PORT_IS_CLOSED=3 # exit status of main: the relay is running, but mail cannot get through
 IMAGE_MANUAL=$datadir/doc/meshd/doc/how-to/container.md
+# Programs that forward port 25 rather than receive mail, as ss(8) names them.
+TCP_PROXIES='haproxy|nginx|traefik|caddy|socat|rinetd|redir|frps|rathole|sshd.*|systemd-socket-'
 
 # --- Packages ---
 
@@ -102,6 +104,20 @@ install_nftables() {
 
 # --- Putting the relay in front of the mail server ---
 
+# require_no_tcp_proxy: exits if port 25 belongs to a proxy for another machine. Treating it as a mail server
+# would have the operator add that machine's domains here.
+require_no_tcp_proxy() {
+	[ -z "$domains" ] || return 0
+	proxy=$(other_programs_on_port_25 | grep -Ex -m 1 "$TCP_PROXIES") || return 0
+	die "A TCP proxy (%s) is using port 25, which the relay needs.
+		If it forwards mail to your home server, first read %s
+		Then take only port 25 out of the proxy's configuration, and run this command again.
+		Senders will retry until the relay routes your domains.
+		If the mailboxes are on this machine instead, first run:
+		  meshctl init
+		  meshctl domain add DOMAIN" "$proxy" "$SWITCH_MANUAL"
+}
+
 # can_ask: succeeds if this run is interactive, meaning that the operator confirmed the plan on a terminal.
 can_ask() {
 	[ -n "${MESHD_PLAN:-}" ] && (: </dev/tty) 2>/dev/null
@@ -161,6 +177,11 @@ ask_domains() {
 # choose_domains: makes sure that the server's domains are claimed, since the relay defers all others.
 choose_domains() {
 	[ "$server_port" = 25 ] || [ ! -e "$baseline_file" ] || [ -z "$domains" ] || return 0 # already asked
+	case $domains/$server in /container | /other)
+		info "If port 25 only forwards mail to another machine, stop here and read %s" \
+			"$SWITCH_MANUAL"
+		;;
+	esac
 	relayed=$(relayed_domains)
 	[ -z "$relayed" ] || print_relayed_domains "$relayed"
 	if can_ask; then
@@ -447,6 +468,7 @@ require_preconditions() {
 		die "This machine is already a relay for the network %s, and it can relay for only one." \
 			"$other_net"
 	require_no_conflicting_package
+	require_no_tcp_proxy
 	require_free_outbound_port
 	require_free_loopback_port
 }
@@ -517,6 +539,7 @@ main() {
 	elif [ $is_new = yes ] && firewall_blocks_port_25; then
 		info "The firewall probably blocks port 25 for the relay. Setup will show you how to open it."
 	fi
+	[ "$check" = yes ] || test_forwarding
 	if [ -n "$server_port" ] && { [ "$check" = no ] || [ "$missing" = no ]; }; then
 		test_mail_to_friends
 	fi

@@ -373,7 +373,7 @@ test_firewall() {
 	if ! read_firewall; then
 		untested "The firewall, because neither nft nor iptables could list its rules."
 	elif ! is_blocked tcp 25; then
-		passed "The firewall appears to allow port 25."
+		[ -n "$(forwarding_rules 25)" ] || passed "The firewall appears to allow port 25."
 	elif is_container; then
 		print_firewall_fix >&2
 		return 1
@@ -383,4 +383,10 @@ test_firewall() {
 	[ -n "$friend_addresses" ] || return 0 # the next steps test the port
 	untested "Port 25 from the Internet. Your friends' servers will test it. For the result, run:
 		  meshctl status"
+}
+
+# test_forwarding: names the NAT rules that bypass the relay. They still deliver mail, so setup goes on.
+test_forwarding() {
+	rules=$(forwarding_rules 25)
+	[ -z "$rules" ] || announce "%s" "$(describe_forwarding "$rules" && print_forwarding_fix)"
 }

@@ -23,7 +23,7 @@ def test_no_friend_offers_relay(community, operator):
 @pytest.mark.remedy("relay_wrong_host")
 def test_relay_address_points_to_another_mta(community, operator):
     def correct_address(finding):
-        community.run("rosa", finding.command.replace("ADDRESS", community["rosa"].public))
+        community.run("rosa", finding.extract(r"^  (.* )ADDRESS") + community["rosa"].public)
         community.wait_for_relays("luz", ["rosa"])  # at the wrong address, a message would bounce
 
     refuse = "postconf -e smtpd_relay_restrictions=permit_mynetworks,reject_unauth_destination"
