@@ -8,6 +8,7 @@
 #include "proto/health/domain_findings.h"
 #include "proto/health/mx_plan.h"
 #include "proto/health/mx_tls.h"
+#include "proto/health/spf_mx.h"
 #include "proto/health/static_mx.h"
 #include "proto/util/alloc.h"
 
@@ -373,14 +374,10 @@ static void add_direct_spf(struct builder *builder, const struct spf_result *fou
 		const struct spf_sender *sender =
 		        exit_monitor_spf_sender(builder->ctx, builder->zone, own[i]);
 
-		needs.senders += sender != NULL;
 		if (sender != NULL && !sender->is_listed)
 			add_term(builder, &needs, sender);
 	}
-	if (needs.senders == 0)
-		add_suggestion(
-		        builder, (struct verdict){DNS_STATE_UNTESTED, "mx_only"}, builder->zone, found, "");
-	else if (needs.terms[0] != '\0')
+	if (needs.terms[0] != '\0')
 		add_suggestion(builder, (struct verdict){DNS_STATE_CHANGE, "own_server"}, builder->zone,
 		        found, needs.terms);
 }
@@ -397,7 +394,7 @@ static void note_cached_spf(const struct builder *builder, struct dns_record *re
 	}
 }
 
-static void add_spf(struct builder *builder, const struct mx_plan *plan)
+static void add_spf_for_senders(struct builder *builder, const struct mx_plan *plan)
 {
 	const struct spf_result *found = exit_monitor_spf(builder->ctx, builder->zone);
 	const struct spf_needs needs = find_spf_needs(builder);
@@ -414,6 +411,60 @@ static void add_spf(struct builder *builder, const struct mx_plan *plan)
 		note_cached_spf(builder, add_suggestion(builder, judge_spf(builder, found, &needs),
 		                                 builder->zone, found, needs.terms));
 	}
+}
+
+static struct spf_mx_inputs find_spf_mx_inputs(const struct builder *builder, const struct mx_plan *plan)
+{
+	struct spf_mx_inputs inputs = {builder->ctx->settings, builder->entry, plan,
+	        .found = exit_monitor_spf(builder->ctx, builder->zone)};
+
+	for (unsigned i = 0; i < builder->relay_count; i++) {
+		const struct member *relay = builder->relays[i].relay;
+		const struct exit_target *exit = exit_monitor_get(builder->inputs->exits, relay->key);
+
+		if (exit != NULL && is_sender(builder, exit))
+			inputs.exits[inputs.exit_count++] = relay;
+		else if (!member_is_self(relay))
+			inputs.receivers[inputs.receiver_count++] = relay;
+	}
+	return inputs;
+}
+
+/* Takes "mx" out of the domain's SPF row, or else explains the risk. */
+static void replace_mx_term(const struct spf_mx_inputs *inputs, struct dns_record *record)
+{
+	char *value = spf_mx_replace(inputs, record->value);
+
+	if (record->state != DNS_STATE_CHANGE || record->note == NULL)
+		record->note = value != NULL ? "mx_replaced" : "mx_passes_relays";
+	if (value == NULL)
+		return;
+	free(record->value);
+	record->value = value;
+	record->state = DNS_STATE_CHANGE;
+}
+
+static void add_spf(struct builder *builder, const struct mx_plan *plan)
+{
+	const struct spf_mx_inputs inputs = find_spf_mx_inputs(builder, plan);
+	const struct spf_result *found = inputs.found;
+	unsigned row = builder->records.count;
+	struct dns_record *record;
+
+	add_spf_for_senders(builder, plan);
+	if (inputs.receiver_count == 0 || !(plan->is_published || plan->is_due) || found == NULL ||
+	        !(found->uses_mx || found->has_indirect_mx) || reason_is_set(&found->error))
+		return;
+	if (row == builder->records.count)
+		add_suggestion(builder,
+		        found->has_duplicate ? (struct verdict){DNS_STATE_CHANGE, "duplicate_spf"}
+		                             : plain(DNS_STATE_KEEP),
+		        builder->zone, found, "");
+	record = &builder->records.list[row];
+	/* This advice must not hold up the setup of an exit. */
+	if (record->state != DNS_STATE_UNTESTED &&
+	        (builder->options->exit_count == 0 || record->state == DNS_STATE_CHANGE))
+		replace_mx_term(&inputs, record);
 }
 
 /*
@@ -509,6 +560,9 @@ static void add_domain(struct builder *builder)
 		add_planned_host(builder, &plan);
 	if (plan.awaits_answer)
 		postpone(builder, first, NULL);
+	builder->purpose = DNS_FOR_SPF;
+	add_spf(builder, &plan); /* before "mx" can match a new relay's address */
+	builder->purpose = DNS_FOR_INBOUND;
 	for (unsigned i = 0; i < audit->host_count; i++) {
 		if (audited_host_is_static(&audit->hosts[i]) && mx_plan_uses(&plan, audit->hosts[i].name))
 			add_static_host(builder, &audit->hosts[i]);
@@ -518,8 +572,6 @@ static void add_domain(struct builder *builder)
 	builder->purpose = DNS_FOR_EXIT_NAME;
 	for (unsigned i = 0; i < builder->inputs->exits->count; i++)
 		add_exit_name(builder, &builder->inputs->exits->targets[i]);
-	builder->purpose = DNS_FOR_SPF;
-	add_spf(builder, &plan);
 	/* A CNAME tolerates no other record, and a name below it would hide a wildcard CNAME. */
 	if (domain_is_alias(builder->inputs, builder->zone) && !plan.is_published)
 		postpone(builder, first, "blocked");

@@ -17,6 +17,7 @@
 struct mx_step {
 	struct mx_record record;
 	enum dns_state state;
+	bool is_ordinary_host; /* published, and its name is neither derived from a key nor in a pool */
 	/* These are as in struct dns_record. */
 	const char *note;
 	bool is_other_server;

@@ -2,6 +2,8 @@
 #include "proto/jobs/outbound.h"
 
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 static const struct field probe_request_fields[] = {
         RECORD_FIELD(struct exit_probe_request, next_hop, &next_hop_schema),
@@ -53,8 +55,32 @@ static const struct field spf_result_fields[] = {
         KEYWORD_FIELD(struct spf_result, host, exit_hosts),
         REASON_FIELD(struct spf_result, error),
         FIELD(FIELD_STRING, struct spf_result, terms, 0, .is_free_text = true, .is_appended = true),
+        FIELD(FIELD_FLAG, struct spf_result, has_indirect_mx, 0, .is_appended = true),
+        FIELD(FIELD_UINT, struct spf_result, spare_lookups, UINT8_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct spf_result, spare_voids4, UINT8_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct spf_result, spare_voids6, UINT8_MAX, .is_appended = true),
 };
 const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};
+
+/* Advances `*text` past `prefix` and returns true, if it starts with that in either case. */
+static bool skip_prefix(const char **text, const char *prefix)
+{
+	if (strncasecmp(*text, prefix, strlen(prefix)) != 0)
+		return false;
+	*text += strlen(prefix);
+	return true;
+}
+
+bool spf_term_is_own_mx(const char *term, const char *domain)
+{
+	skip_prefix(&term, "+");
+	if (!skip_prefix(&term, "mx"))
+		return false;
+	if (skip_prefix(&term, ":") &&
+	        (skip_prefix(&term, domain) || skip_prefix(&term, "%{d}") || skip_prefix(&term, "%{o}")))
+		skip_prefix(&term, ".");
+	return term[0] == '\0' || term[0] == '/';
+}
 
 struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include)
 {

@@ -71,6 +71,13 @@ struct spf_result {
 	char wanted[SPF_RECORD_MAX + 1];
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
+
+	/* It authorizes a local domain's MX hosts through another record, or through another domain's name.
+	 */
+	bool has_indirect_mx;
+	/* How many more lookups it may take, and how many may find no address (RFC 7208 4.6.4). 0 if unknown.
+	 */
+	unsigned spare_lookups, spare_voids4, spare_voids6;
 };
 
 #define SPF_VERSION "v=spf1"
@@ -81,5 +88,8 @@ struct spf_term {
 
 /* Returns the term that authorizes `sender`. `include` is as in the request. */
 struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include);
+
+/* Returns true if `term`, in the record for `domain`, authorizes that domain's MX hosts. */
+bool spf_term_is_own_mx(const char *term, const char *domain);
 
 extern const struct schema spf_request_schema, spf_result_schema;

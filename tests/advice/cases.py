@@ -67,7 +67,7 @@ MX_SPF = spf("mx -all")
 RELAY_SPF = spf("ip4:{relay} mx ~all")
 RELAY_HOST = "{key} A {relay}"
 RELAY_DANE = RELAY_HOST + "; _25._tcp.{key} TLSA {relay_tlsa}"
-NINE_LOOKUPS = " ".join(f"include:_spf{number}.others.example" for number in range(9))
+NINE_LOOKUPS = ' " "'.join(f"include:_spf{number}.others.example" for number in range(9))
 
 # Port 25 is blocked in both directions, so meshd can probe none of these hosts.
 BEHIND_NAT = [
@@ -136,7 +136,7 @@ PUBLIC = [
     ),
     Case("two-spf", BACKUP, [SELF, PROVIDER_SPF, spf("ip4:{home} ~all")]),
     Case("invalid-spf", BACKUP, [SELF, spf("ipv4:{web} mx ~all")], correction=("ipv4:", "ip4:")),
-    Case("ten-lookups", MOVE, [SELF, spf(NINE_LOOKUPS.replace(" ", ' " "') + " mx -all")]),
+    Case("ten-lookups", MOVE, [SELF, spf(f"{NINE_LOOKUPS} mx -all")]),
     Case("unusual-spf", BACKUP, [SELF, spf("-ip4:{dead} +MX/32 exists:%{{ir}}.%{{d}} exp=why.{zone} ~ALL")]),
     Case(
         "void-lookups",
@@ -147,6 +147,35 @@ PUBLIC = [
     # As version 2.1 left them.
     Case("relay-as-backup", DONE, [SELF, "@ MX 50 {key}", RELAY_HOST, RELAY_SPF]),
     signed("dane-backup", DONE, [SELF_DANE, "@ MX 50 {key}; {key} AAAA {relay6}", RELAY_DANE, RELAY_SPF]),
+]
+
+# As above, but the friend "amy" is a second relay, and only receives.
+BACKUP_MX = "@ MX 20 web.others.example."  # it also sends the domain's mail
+FRIEND_PASSES = "SPF for amy goes from fail to pass"
+WITH_FRIEND = [
+    Case("mx-term", MOVE, [SELF, "mail AAAA {home6}", MX_SPF]),
+    Case("mx-spellings", BACKUP, [SELF, BACKUP_MX, spf("+MX/32//128 mx:{zone}. -all")]),
+    Case("mx-ten-lookups", BACKUP, [SELF, BACKUP_MX, "mail AAAA {home6}", spf(f"mx {NINE_LOOKUPS} -all")]),
+    Case("mx-void-lookups", BACKUP, [SELF, "@ A {web}", spf(f"a mx {INCLUDE} -all")]),
+    Case("mx-leaves-provider", MOVE, [PROVIDER, MX_SPF]),
+    Case(
+        "mx-installed",
+        BACKUP,
+        [SELF, "@ MX 50 {key}; {key} A {amy}; {key} AAAA {relay6}", RELAY_HOST, RELAY_SPF],
+    ),
+    Case("mx-friend-joins", BACKUP, [SELF, "@ MX 50 {key}", RELAY_HOST, RELAY_SPF]),
+    Case(
+        "mx-included",
+        BACKUP,
+        [SELF, spf("include:_spf.{zone} -all"), spf("mx:{zone} -all", "_spf")],
+        known_harm=FRIEND_PASSES,
+    ),
+    Case(
+        "mx-no-room",
+        BACKUP,
+        [SELF, BACKUP_MX, "@ MX 30 backup.others.example.", spf(f"mx {NINE_LOOKUPS} -all")],
+        known_harm=FRIEND_PASSES,
+    ),
 ]
 
 # The pool is unsigned at first.

@@ -33,6 +33,7 @@ class Server:
     fate: str
     sends: bool = False  # it may be sending the zone's mail, so it must keep any SPF pass
     is_abandoned: bool = False  # it must never gain an SPF pass
+    only_receives: bool = False  # a relay that is not an exit, so it must not gain one either
     pin: str = "0" * 64  # SHA-256 of its public key
 
     @property
@@ -138,7 +139,7 @@ class Judge:
                 (server, address): self.spf(name, address)
                 for server in self._servers.values()
                 for address in server.addresses
-                if server.sends or server.is_abandoned
+                if server.sends or server.is_abandoned or server.only_receives
             },
             records=self._other_records(name),
         )
@@ -190,7 +191,7 @@ def _spf_harms(before, after, given_up):
     """A provider in `given_up` has been left, and loses the pass that it had as an MX host."""
     for (server, address), was in before.items():
         now = after[server, address]
-        if server.is_abandoned:
+        if server.is_abandoned or server.only_receives:
             is_harmed = was != "pass" and now == "pass"
         elif was == "pass":
             is_harmed = now != "pass" and server not in given_up

@@ -66,7 +66,11 @@ class Domain:
         problems = self.harms + self.unfinished
         if known := self.case.known_harm:
             assert f"{self.name}: {known}" in problems, "the harm is gone, so update the case and the guide"
-            problems = [each for each in problems if not each.startswith(f"{self.name}: ")]
+            problems = [
+                each
+                for each in problems
+                if not each.startswith((f"{self.name}: ", f"_spf.{self.name}: {known}"))
+            ]
         if problems:
             raise AssertionError("\n".join([*problems, "", *self.history]))
 
@@ -98,7 +102,7 @@ class Operator:
 
     def add_relay(self, name, is_exit=False, **options):
         relay = self.lab.add_member(name, **options)
-        relay.sends = is_exit
+        relay.sends, relay.only_receives = is_exit, not is_exit
         self.lab[name].unconfigure_postfix()
         self.lab.befriend(self.name, name)
         self.lab.run(name, "meshctl setup exit" if is_exit else "meshctl setup relay")
@@ -190,6 +194,9 @@ class Operator:
                 yield "the screens do not say why the relays are unused"
             return
         yield from self._delivery_problems(domain)
+        for relay in self.relays:
+            if relay.only_receives and judge.spf(domain.name, relay.addresses[0]) == "pass":
+                yield f"{relay.name} passes SPF"
         if all(relay.fate == HOME for relay in self.relays):
             yield from (f"status reports {each['code']}: {each['text']}" for each in findings)
 

@@ -61,6 +61,23 @@ class TestPublic:
         operator.domains[case.name].assert_well_advised()
 
 
+class TestFriendWhoOnlyReceives:
+    @pytest.fixture(scope="class")
+    def operator(self, request, lab):
+        with Operator(lab, "pal", has_ipv6=True) as operator:
+            operator.add_relay("amy", has_ipv6=True)
+            operator.add_domains(*selected(request, cases.WITH_FRIEND))
+            operator.follow_advice()
+            yield operator
+
+    @for_each(cases.WITH_FRIEND)
+    def test_zone(self, lab, operator, case):
+        operator.domains[case.name].assert_well_advised()
+        records = lab.status(operator.name)["dns_records"]
+        notes = [each.get("note") for each in records if each["zone"] == case.domain]
+        assert ("mx_passes_relays" in notes) == bool(case.known_harm)
+
+
 class TestPool:
     @pytest.fixture(scope="class")
     def operator(self, request, lab):

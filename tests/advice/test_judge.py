@@ -11,6 +11,7 @@ ZONE = "luz.example"
 SERVERS = {
     "home": Server("home", ["192.0.2.1"], HOME, sends=True, pin="1" * 64),
     "relay": Server("relay", ["192.0.2.2"], HOME, pin="2" * 64),
+    "friend": Server("friend", ["192.0.2.10"], HOME, only_receives=True),
     "provider": Server("provider", ["192.0.2.3", "2001:db8::3"], PROVIDER, sends=True),
     "gateway": Server("gateway", ["192.0.2.4"], FILTERED),
     "backup": Server("backup", ["192.0.2.5"], FORWARDED),
@@ -65,6 +66,7 @@ def test_leaving_a_provider_needs_the_operators_answer(records, row, harm):
             "permerror",
         ),
         (spf("-all"), f"change {spf(f'a:parked.{ZONE} -all')}", "parked goes from fail to pass"),
+        (f"@ MX 10 home; {spf('mx -all')}", "missing @ MX 50 friend", "friend goes from fail to pass"),
         ("www A 192.0.2.8", "change www A 192.0.2.9", "its A records change"),
         ("* MX 10 home", "missing key.www A 192.0.2.2", f"www.{ZONE}: mail now bounces"),
     ],
@@ -77,6 +79,7 @@ def test_harm_that_no_answer_excuses(records, row, harm):
     "records, row",
     [
         ("@ MX 10 home", "missing @ MX 50 relay"),
+        (f"@ MX 10 home; {spf(f'a:home.{ZONE} -all')}", "missing @ MX 50 friend"),
         ("@ MX 0 .", "missing @ MX 50 relay"),
         (f"{HOME_DANE}; _25._tcp.relay TLSA {SERVERS['relay'].tlsa}", "missing @ MX 50 relay"),
         ("@ MX 10 home", f"missing {spf('ip4:192.0.2.2 ?all')}"),

@@ -111,6 +111,20 @@ def test_reports_whether_the_record_relies_on_the_mx(look_up, term, uses_mx):
     assert look_up(f"v=spf1 {term} -all", senders=()).get("uses_mx", False) == uses_mx
 
 
+@pytest.mark.parametrize(
+    "terms, spare",
+    [
+        ("", (9, 2, 2)),
+        ("a:far.%{d} include:no.%{d}", (7, 2, 1)),
+        ("exists:%{l}.%{d} a:none.%{d}", (7, 0, 0)),
+        ("include:%{l}.%{d}", (0, 0, 0)),
+    ],
+)
+def test_counts_the_lookups_that_are_left(look_up, terms, spare):
+    found = look_up(f"v=spf1 mx {terms} -all", senders=())
+    assert tuple(found.get(f"spare_{name}", 0) for name in ("lookups", "voids4", "voids6")) == spare
+
+
 def test_merges_duplicate_records(look_up):
     found = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")
     wanted = found["wanted"].split()

@@ -16,7 +16,8 @@
 
 enum {
 	LOOKUP_TIMEOUT_MS = 40000,
-	LOOKUPS_MAX = 10, /* RFC 7208 4.6.4 */
+	LOOKUPS_MAX = 10,     /* RFC 7208 4.6.4 */
+	VOID_LOOKUPS_MAX = 2, /* likewise; a void lookup finds no records */
 	TERM_SIZE = DNS_NAME_SIZE + sizeof "+redirect=/32//128",
 };
 
@@ -41,6 +42,10 @@ struct evaluation {
 	const struct address *address;
 	unsigned lookups;
 	const char *known_host; /* a name that has or will have `address`; may be NULL */
+	unsigned void_lookups;
+	unsigned depth;       /* of includes and redirects */
+	bool has_indirect_mx; /* as in struct spf_result */
+	bool is_incomplete;   /* part of the record could not be followed, so the counts may be too low */
 };
 
 /* --- Reading --- */
@@ -144,12 +149,13 @@ static enum outcome match_ip(const struct evaluation *evaluation, const char *ar
 }
 
 /* Evaluates "a". The prefix length in `argument` is applied only to IPv4. */
-static enum outcome match_host(const struct evaluation *evaluation, const char *host, const char *argument)
+static enum outcome match_host(struct evaluation *evaluation, const char *host, const char *argument)
 {
 	ldns_rr_type type =
 	        evaluation->address->length == ADDRESS_V4_BYTES ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA;
 	ldns_pkt *response = dns_query_resolver(evaluation->client, host, type);
 	enum outcome outcome = NO_MATCH;
+	bool is_void = true;
 
 	if (response == NULL)
 		return NO_ANSWER;
@@ -158,10 +164,13 @@ static enum outcome match_host(const struct evaluation *evaluation, const char *
 	for (size_t i = 0; i < ldns_pkt_ancount(response); i++) {
 		struct address address;
 
-		if (dns_record_address(ldns_rr_list_rr(ldns_pkt_answer(response), i), &address) &&
-		        is_in_network(evaluation->address, &address, argument))
+		if (!dns_record_address(ldns_rr_list_rr(ldns_pkt_answer(response), i), &address))
+			continue;
+		is_void = false;
+		if (is_in_network(evaluation->address, &address, argument))
 			outcome = PASS;
 	}
+	evaluation->void_lookups += is_void;
 	ldns_pkt_free(response);
 	return outcome;
 }
@@ -206,13 +215,17 @@ static enum outcome evaluate_name(struct evaluation *evaluation, const char *nam
 {
 	ldns_pkt *response = dns_query_public(evaluation->client, name, LDNS_RR_TYPE_TXT);
 	struct policy policy;
+	enum outcome outcome;
 	bool is_read;
 
 	if (response == NULL)
 		return NO_ANSWER;
 	is_read = read_policy(response, &policy);
 	ldns_pkt_free(response);
-	return is_read ? evaluate(evaluation, name, &policy) : INVALID;
+	evaluation->depth++;
+	outcome = is_read ? evaluate(evaluation, name, &policy) : INVALID;
+	evaluation->depth--;
+	return outcome;
 }
 
 static bool needs_lookup(const char *term)
@@ -226,6 +239,21 @@ static bool needs_lookup(const char *term)
 	return false;
 }
 
+/* Notes what measure() needs to know about the terms that we don't fully evaluate. */
+static void note_term(struct evaluation *evaluation, const char *domain, const char *term)
+{
+	const char *mx = argument_of(term, "mx");
+	char name[DNS_NAME_SIZE];
+
+	if (argument_of(term, "exists") != NULL || argument_of(term, "ptr") != NULL)
+		evaluation->void_lookups++; /* for some senders */
+	if (argument_of(term, "include") != NULL || argument_of(term, "redirect") != NULL)
+		evaluation->is_incomplete |= strchr(term, '%') != NULL;
+	if (mx != NULL && strchr("-~?", term[0]) == NULL && read_name(mx, domain, name) &&
+	        settings_claims(evaluation->client->settings, name))
+		evaluation->has_indirect_mx |= evaluation->depth > 0 || strcmp(name, domain) != 0;
+}
+
 /* Returns PASS if the mechanism matches, whatever its qualifier. */
 static enum outcome match(struct evaluation *evaluation, const char *domain, const char *term)
 {
@@ -236,6 +264,7 @@ static enum outcome match(struct evaluation *evaluation, const char *domain, con
 
 	if (needs_lookup(term) && ++evaluation->lookups > LOOKUPS_MAX)
 		return INVALID;
+	note_term(evaluation, domain, term);
 	if (argument_of(term, "all") != NULL)
 		return PASS;
 	if (ip4 != NULL || ip6 != NULL)
@@ -280,13 +309,10 @@ static enum outcome evaluate(struct evaluation *evaluation, const char *domain, 
 /* Tests whether the record itself has an "mx" mechanism that passes the MX hosts of `domain`. */
 static bool uses_mx(const struct policy *policy, const char *domain)
 {
-	char term[TERM_SIZE], name[DNS_NAME_SIZE];
+	char term[TERM_SIZE];
 
 	for (const char *rest = policy->terms; next_term(&rest, term);) {
-		const char *argument = argument_of(term, "mx");
-
-		if (argument != NULL && strchr("-~?", term[0]) == NULL && read_name(argument, domain, name) &&
-		        strcmp(name, domain) == 0)
+		if (spf_term_is_own_mx(term, domain))
 			return true;
 	}
 	return false;
@@ -428,14 +454,39 @@ static bool is_listed_by_pool(
 	return request->include[0] != '\0' && evaluate_name(&evaluation, request->include) == PASS;
 }
 
-/* Returns true if one more "include" would not push the record's last terms past the limit on lookups. */
-static bool has_lookup_to_spare(struct dns_client client, const char *domain, struct policy policy)
+static unsigned remaining(const struct evaluation *evaluation, unsigned used, unsigned limit)
 {
-	const struct address nobody = {.length = ADDRESS_V4_BYTES};
+	return evaluation->is_incomplete || used > limit ? 0 : limit - used;
+}
+
+/* Evaluates the record for an address that it doesn't list, so that every term is visited. */
+static struct evaluation walk(
+        struct dns_client client, const char *domain, struct policy policy, uint8_t address_bytes)
+{
+	const struct address nobody = {.length = address_bytes};
 	struct evaluation evaluation = {.client = &client, .address = &nobody};
 
 	policy.count = 1; /* as it will be once merged */
-	return evaluate(&evaluation, domain, &policy) != NO_ANSWER && evaluation.lookups < LOOKUPS_MAX;
+	if (evaluate(&evaluation, domain, &policy) == NO_ANSWER)
+		evaluation.is_incomplete = true;
+	evaluation.client = NULL;
+	evaluation.address = NULL;
+	return evaluation;
+}
+
+/* Finds out how much room the record has for more terms, and what it includes. */
+static void measure(
+        struct dns_client client, const char *domain, const struct policy *policy, struct spf_result *found)
+{
+	struct evaluation used = walk(client, domain, *policy, ADDRESS_V4_BYTES);
+
+	found->has_indirect_mx = used.has_indirect_mx;
+	found->spare_lookups = remaining(&used, used.lookups, LOOKUPS_MAX);
+	found->spare_voids4 = remaining(&used, used.void_lookups, VOID_LOOKUPS_MAX);
+	if (found->uses_mx) {
+		used = walk(client, domain, *policy, ADDRESS_V6_BYTES);
+		found->spare_voids6 = remaining(&used, used.void_lookups, VOID_LOOKUPS_MAX);
+	}
 }
 
 /*
@@ -500,7 +551,7 @@ static void check_senders(struct dns_client client, const struct spf_request *wa
 		struct spf_sender *sender = &found->senders[found->count];
 		struct dns_client own_budget = client;
 		struct evaluation evaluation = {
-		        &own_budget, &wanted->senders[found->count].address, 0, known_host};
+		        &own_budget, &wanted->senders[found->count].address, .known_host = known_host};
 		enum outcome outcome;
 
 		*sender = wanted->senders[found->count];
@@ -518,10 +569,12 @@ static void check_senders(struct dns_client client, const struct spf_request *wa
 		}
 		sender->is_listed = outcome == PASS;
 		sender->is_in_pool = !sender->is_listed && sender->is_dynamic &&
-		                     is_listed_by_pool(&client, wanted, &sender->address) &&
-		                     has_lookup_to_spare(client, wanted->domain, policy);
+		                     is_listed_by_pool(&client, wanted, &sender->address);
 		needs_change |= !sender->is_listed && !sender->is_offered;
 	}
+	measure(client, wanted->domain, &policy, found); /* last, since a slow include can use up the time */
+	for (unsigned i = 0; i < found->count; i++)
+		found->senders[i].is_in_pool &= found->spare_lookups > 0;
 	if (!reason_is_set(&found->error) &&
 	        !merge(wanted, &policy, found, needs_change ? found->wanted : found->unchanged))
 		job_result_fail(result, JOB_ERROR_FAILED, text_reason("the SPF record is too long"));

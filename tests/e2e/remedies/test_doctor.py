@@ -146,7 +146,7 @@ def test_the_spf_record_relies_on_the_mx(community, operator):
     wait_until("the resolver has the record", lambda: community.dig(LUZ, "TXT"), interval=1)
     community.check("luz")
     operator.repair("luz")
-    assert f'"v=spf1 ip4:{community["luz"].public} mx -all"' in community.zones[LUZ]
+    assert f'"v=spf1 ip4:{community["luz"].public} -all"' in community.zones[LUZ]
 
 
 @pytest.fixture

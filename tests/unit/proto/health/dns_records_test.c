@@ -25,6 +25,7 @@ static struct {
 	bool uses_mx, has_exit_term, has_other_address;
 	uint32_t max_age_s, spf_ttl_s;
 	bool lists_exit;
+	unsigned spare_voids;
 } zone;
 
 static void complete_result(enum node_index node, struct job_result *result)
@@ -55,6 +56,9 @@ static void complete_result(enum node_index node, struct job_result *result)
 	        .unchanged = "v=spf1 -all",
 	        .host = vps.host};
 	finding_set_name(result->spf.terms, zone.lists_exit ? " +all" : " -all");
+	if (zone.uses_mx)
+		finding_set_name(result->spf.unchanged, "v=spf1 mx -all");
+	result->spf.spare_voids4 = result->spf.spare_voids6 = zone.spare_voids;
 	if (result->type == JOB_EXIT_HOST && vps.has_listed_spf)
 		result->spf = (struct spf_result){
 		        .has_record = true, .unchanged = "v=spf1 a -all", .host = vps.host};
@@ -126,18 +130,21 @@ static const char *summary(void)
 	return text;
 }
 
-/* Returns the last record of this type, without its name and value. */
+/* Returns the last record of this type, without its name. The value is in static storage. */
 static struct dns_record last_record(const char *type)
 {
 	struct dns_records records = core_view_dns_records(cluster.nodes[LUZ].core, &options);
-	struct dns_record last = {.note = NULL};
+	static char value[SPF_RECORD_MAX + 1];
+	struct dns_record last = {.value = unconst("")};
 
 	for (unsigned i = 0; i < records.count; i++) {
 		if (strcmp(records.list[i].type, type) == 0)
 			last = records.list[i];
 	}
+	snprintf(value, sizeof value, "%s", last.value);
 	dns_records_fini(&records);
-	last.name = last.value = NULL;
+	last.name = NULL;
+	last.value = value;
 	return last;
 }
 
@@ -301,17 +308,69 @@ static void server_that_sends_directly_keeps_its_spf_pass(void **state)
 	(void)state;
 	zone.uses_mx = options.is_moving = true;
 	publish(BOTH, 0);
-	assert_records("keep MX10");
+	assert_records("keep TXT, keep MX10");
 	cluster.world.mx_host.status = MX_HOST_ACCEPTS;
 	cluster.world.mx_host.addresses[cluster.world.mx_host.address_count++] =
 	        cluster.nodes[PAZ].settings.public4;
 	cluster_wait(2 * NEGATIVE_TTL_S);
 	assert_records("change TXT, remove MX10");
 	hide_home();
-	assert_records("keep MX10");
+	assert_records("keep TXT, keep MX10");
 	cluster.nodes[LUZ].is_port25_blocked = true;
 	cluster_run(600);
-	assert_records("remove MX10");
+	assert_records("change TXT, remove MX10");
+}
+
+static void assert_spf(const char *value, const char *note)
+{
+	cluster_run(40);
+	assert_string_equal(last_record("TXT").value, value);
+	assert_string_equal(last_record("TXT").note, note);
+}
+
+static void mx_term_is_replaced_within_the_limit_on_void_lookups(void **state)
+{
+	struct audited_host *host = &cluster.world.mx_host;
+
+	(void)state;
+	host->addresses[host->address_count++] = (struct address){ADDRESS_V4_BYTES, {192, 0, 2, 1}};
+	zone.uses_mx = true;
+	assert_records("missing A, missing A, change TXT, missing MX50, keep MX10");
+	assert_spf("v=spf1 ip4:192.0.2.1 -all", "mx_replaced");
+	zone.spare_voids = 1;
+	publish(BOTH, 0);
+	assert_spf("v=spf1 a:old.test -all", "mx_replaced");
+	assert_code("ok");
+	assert_warnings(LUZ, "");
+}
+
+static void mx_term_stays_if_mail_may_leave_through_a_tunnel_to_a_relay(void **state)
+{
+	struct audited_host *host = &cluster.world.mx_host;
+
+	(void)state;
+	hide_home();
+	host->addresses[host->address_count++] = cluster.nodes[ANA].settings.public4;
+	zone.uses_mx = options.is_moving = true;
+	zone.spare_voids = 2;
+	assert_spf("v=spf1 mx -all", "mx_passes_relays");
+	publish(BOTH, 0);
+	assert_spf("v=spf1 mx -all", "mx_passes_relays");
+}
+
+static void own_relay_keeps_the_pass_that_it_had_through_our_mx(void **state)
+{
+	char expected[128];
+
+	(void)state;
+	cluster.nodes[LUZ].settings.relay = zone.uses_mx = true;
+	cluster_configure(LUZ);
+	publish(BOTH | 1 << LUZ, 0);
+	cluster.world.mx[0] = own_mx;
+	cluster.world.mx[1] = (struct mx_record){0};
+	snprintf(expected, sizeof expected, "v=spf1 ip4:%s -all",
+	        address_text(&cluster.nodes[LUZ].settings.public4).text);
+	assert_spf(expected, "mx_replaced");
 }
 
 static void dead_mx_goes_once_ours_has_worked_and_caches_have_expired(void **state)
@@ -572,12 +631,12 @@ static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 	cluster.nodes[EVA].settings.friend_count = 0;
 	cluster_add_friend(EVA, LUZ);
 	offer_exit();
-	assert_records("missing A, missing TXT, change PTR, change TXT, keep MX10");
+	assert_records("change TXT, missing A, missing TXT, change PTR, keep MX10");
 	assert_warnings(LUZ, "");
 	vps.host = EXIT_HOST_STALE;
-	assert_records("untested A, change TXT, keep MX10");
+	assert_records("change TXT, untested A, keep MX10");
 	vps.has_listed_spf = true;
-	assert_records("change A, change PTR, change TXT, keep MX10");
+	assert_records("change TXT, change A, change PTR, keep MX10");
 	vps.has_listed_spf = false;
 	vps.host = EXIT_HOST_TAKEN;
 	assert_records("change TXT, keep MX10");
@@ -587,7 +646,7 @@ static void dedicated_exit_gets_a_free_name_but_cannot_pick_it(void **state)
 	vps.host = EXIT_HOST_STALE;
 	assert_records("change TXT, keep MX10");
 	vps.host = EXIT_HOST_RIGHT;
-	assert_records("missing TXT, change TXT, keep MX10");
+	assert_records("change TXT, missing TXT, keep MX10");
 }
 
 static void choose_exit(void)
@@ -622,6 +681,9 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         CLUSTER_TEST(unsigned_pool_is_not_promoted_past_a_host_with_dane),
         RECORDS_TEST(misspelled_name_is_replaced),
         RECORDS_TEST(server_that_sends_directly_keeps_its_spf_pass),
+        RECORDS_TEST(mx_term_is_replaced_within_the_limit_on_void_lookups),
+        RECORDS_TEST(mx_term_stays_if_mail_may_leave_through_a_tunnel_to_a_relay),
+        RECORDS_TEST(own_relay_keeps_the_pass_that_it_had_through_our_mx),
         RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
 
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
