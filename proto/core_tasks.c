@@ -4,6 +4,7 @@
  * Simple lookups need no entry; their consumers call task_get().
  */
 #include "proto/core_state.h"
+#include "proto/health/local_port.h"
 #include "proto/ingress/rescue_server.h"
 
 static bool prepare_mta_probe(struct core *core, struct bytes subject, struct job_request *request)
@@ -18,6 +19,13 @@ static bool finish_mta_probe(
 {
 	(void)seen;
 	return mta_monitor_on_result(&core->mta, &core->ctx, result);
+}
+
+static bool prepare_local_port(struct core *core, struct bytes subject, struct job_request *request)
+{
+	(void)subject;
+	(void)request;
+	return local_port_is_needed(core->ctx.settings, &core->auditor);
 }
 
 static bool prepare_ingress(struct core *core, struct bytes subject, struct job_request *request)
@@ -359,6 +367,8 @@ static bool finish_audit(struct core *core, const struct observation *seen, cons
 	published_pins_update(&core->published_pins, &core->ctx, &core->members, &core->auditor);
 	domain_history_on_audit(&core->histories, &core->ctx, domain_auditor_get(&core->auditor, domain),
 	        mx_monitor_get(&core->mx_monitor, domain));
+	if (local_port_is_needed(core->ctx.settings, &core->auditor))
+		task_want(&core->ctx, JOB_LOCAL_PORT, NO_SUBJECT);
 	return has_answer;
 }
 
@@ -422,6 +432,7 @@ const struct task_hooks core_task_hooks[JOBS] = {
         [JOB_POOL_DNSSEC] = {prepare_dnssec, finish_dnssec},
         [JOB_ALERT] = {prepare_alert, finish_alert},
         [JOB_MTA_PROBE] = {prepare_mta_probe, finish_mta_probe},
+        [JOB_LOCAL_PORT] = {prepare_local_port, NULL},
         [JOB_INGRESS_STATUS] = {prepare_ingress, finish_ingress},
         [JOB_RELAY_ROSTER] = {prepare_roster, NULL},
         [JOB_QUEUE] = {prepare_queue, finish_queue},

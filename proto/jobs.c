@@ -130,6 +130,15 @@ static const struct field home_probe_result_fields[] = {
 static const struct schema home_probe_result_schema = {
         SCHEMA(struct home_probe_result, home_probe_result_fields)};
 
+/* --- JOB_LOCAL_PORT --- */
+
+static const struct field local_port_result_fields[] = {
+        FLAG_FIELD(struct local_port_result, is_closed),
+        FLAG_FIELD(struct local_port_result, is_loopback_only),
+};
+static const struct schema local_port_result_schema = {
+        SCHEMA(struct local_port_result, local_port_result_fields)};
+
 /* --- JOB_MTA_PROBE --- */
 
 static const struct field mta_probe_result_fields[] = {
@@ -486,6 +495,12 @@ const struct job_type job_types[JOBS] = {
                         .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
                         .interval_ms = MINUTES(1),
                         .retry_ms = SECONDS(15)}},
+        [JOB_LOCAL_PORT] = {"local-port", NOTHING, RESULT(local_port, local_port_result_schema),
+                .task = {.lane = LANE_THIS_MACHINE,
+                        .triggers = ON_RELOAD | ON_CHECK | ON_SERVER_HINT,
+                        .interval_ms = MINUTES(1),
+                        .retry_ms = SECONDS(15),
+                        .stores_result = true}},
         /* Outbound traffic also refreshes this result (exit_port.h). */
         [JOB_EXIT_PORT] = {"exit-port", REQUEST(exit_port, exit_port_request_schema),
                 RESULT(exit_port, exit_port_result_schema),

@@ -51,6 +51,8 @@
 	X(EXIT_HOST, exit_host)                                                                              \
 	/* nothing -> `mta_probe`: state of the relay's MTA */                                               \
 	X(MTA_PROBE, mta_probe)                                                                              \
+	/* nothing -> `local_port`: connect to port 25 of this machine, which has no relay */                \
+	X(LOCAL_PORT, local_port)                                                                            \
 	/* `exit_port`: connect to another machine's port 25 (SPEC 8.15) */                                  \
 	X(EXIT_PORT, exit_port)                                                                              \
 	/* nothing -> `exit_names`: test our PTR record and HELO name (SPEC 8.15) */                         \
@@ -198,6 +200,13 @@ struct home_probe_result {
 	enum home_status status;
 	struct reason reason; /* what went wrong; unset if HOME_GOOD */
 	uint32_t size_limit;  /* SIZE advertised by the ingress, in bytes; 0 if none */
+};
+
+/* --- JOB_LOCAL_PORT --- */
+
+struct local_port_result {
+	bool is_closed;        /* no address of this machine accepts a connection, apart from loopback */
+	bool is_loopback_only; /* the port is closed, but 127.0.0.1 accepts one */
 };
 
 /* --- JOB_MTA_PROBE --- */
@@ -464,6 +473,7 @@ struct job_result {
 	struct exit_probe_result exit_probe;
 	struct spf_result spf;
 	struct mta_probe_result mta_probe;
+	struct local_port_result local_port;
 	struct exit_port_result exit_port;
 	struct exit_names_result exit_names;
 	struct queue_result queue;

@@ -6,6 +6,9 @@
 
 #include <stdbool.h>
 
+/* In paths.etc, from when `setup relay` asks for the mail server to leave port 25 until `undo relay`. */
+#define ROLLBACK_FILE "port-25.txt"
+
 #define TLS_KEY_FILE "tls.pem" /* in paths.etc: this member's TLS key and certificate */
 /* In paths.etc: the key and certificate for port 25, and their successors during a rollover (SPEC 8.7). */
 #define MX_KEY_FILE "mx.pem"

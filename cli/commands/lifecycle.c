@@ -90,7 +90,7 @@ static bool relay_exists(const struct cli *cli)
 /* If the relay is in front of the mail server, prints how to move that server back to port 25. */
 static void print_rollback(const struct cli *cli)
 {
-	char *text = file_read(path_join(cli->paths.etc, "port-25.txt").text);
+	char *text = file_read(path_join(cli->paths.etc, ROLLBACK_FILE).text);
 
 	if (text != NULL)
 		print("%s", text);

@@ -337,6 +337,26 @@ const struct message_template diagnosis_templates[] = {
                              "  meshctl doctor"),
         },
         {
+                .code = "port25_closed",
+                .headline = N_("port 25 is closed"),
+                .text = N_("Your mail server is no longer listening on port 25, and setup has not started "
+                           "the relay that takes its place."),
+                .impact = N_("Senders that cannot use another MX host will retry for a few days."),
+                .remedy = N_("If you moved your mail server to make way for the relay, finish setup:\n"
+                             "  meshctl setup relay\n"
+                             "Otherwise, make your mail server listen on port 25 of this machine's network "
+                             "address.\n"
+                             "{if no_detail}To cancel setup and see how to do that, run:\n"
+                             "{if no_detail}  meshctl undo relay"),
+        },
+        {
+                .code = "port25_closed",
+                .detail = "loopback_only",
+                .text = N_("This machine is the only MX host for {domain}, but its port 25 is open only to "
+                           "local programs."),
+                .impact = N_("Senders will retry for a few days, then bounce the mail."),
+        },
+        {
                 .code = "identity_cloned",
                 .headline = N_("a copy of this server is running elsewhere"),
                 .text = N_(

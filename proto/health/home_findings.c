@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/health/domain_findings.h"
+#include "proto/health/local_port.h"
 #include "proto/ingress/failure_streaks.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/smtp_reply.h"
@@ -39,7 +40,7 @@ static struct finding diagnose_machine(const struct home_facts *facts)
 		return plain_finding(FINDING_VPN_DOWN);
 	if (facts->ctx->settings->ingress.pin_count == 0)
 		return plain_finding(FINDING_NO_TLS_KEY);
-	return plain_finding(FINDING_NONE);
+	return local_port_diagnose(facts->ctx);
 }
 
 /* Returns true if the server failed its probe while one relay's clients held many of its connections. */

@@ -11,6 +11,7 @@
 #include "proto/health/expiry_warnings.h"
 #include "proto/health/friend_removal_warnings.h"
 #include "proto/health/home_findings.h"
+#include "proto/health/local_port.h"
 #include "proto/health/lost_relays.h"
 #include "proto/health/mx_tls.h"
 #include "proto/health/outbound.h"
@@ -690,6 +691,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_lost_domains(&scan);
 	check_lost_relays(&scan);
 	check_relay_mta(&scan);
+	local_port_warnings_add(&scan);
 	check_certificates(&scan);
 	home_warnings_add(&scan);
 	outbound_warnings_add(&scan);

@@ -157,6 +157,19 @@ def test_bare_machine_becomes_relay_and_publisher(community):
     community.run("paz", "meshctl domain add paz.example")
 
 
+def findings_after_check(community, name):
+    community.check(name)
+    return [each["code"] for each in community.findings(name)]
+
+
+def wait_for_closed_port(community, name):
+    """Waits until status is critical and an alert is pending. Returns the first command of the fix."""
+    community.wait_for_status(name, "CRITICAL: port 25 is closed")
+    status = community.status(name)
+    assert "port25_closed" in str(status["alert_subjects"])
+    return re.search(r"^  (.*)", status["cause"]["remedy"], re.M)[1]
+
+
 def test_setup_stops_while_postfix_holds_port_25(community):
     ana = community["ana"]
     plan = run_expecting_failure(ana, "meshctl setup relay --dry-run")
@@ -169,6 +182,7 @@ def test_setup_stops_while_postfix_holds_port_25(community):
     change = printed_commands(run_expecting_failure(ana, SETUP))
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
+    assert "port25_closed" not in findings_after_check(community, "ana")
 
     incomplete = [line for line in change.splitlines() if "best_mx_transport" not in line]
     ana.run("sh", "-ec", "\n".join(incomplete))
@@ -177,11 +191,14 @@ def test_setup_stops_while_postfix_holds_port_25(community):
     assert "inactive" in ana.sh(f"systemctl is-active {RELAY}", check=False)
     rollback = rollback_commands(output)
     assert printed_commands(ana.sh("meshctl undo relay")) == rollback
+    community.wait_for_finding("ana", "port25_closed/loopback_only")
     ana.run("sh", "-ec", rollback)
+    assert "port25_closed" not in findings_after_check(community, "ana")
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
 
 
+@pytest.mark.remedy("port25_closed")
 def test_interactive_setup_waits_for_postfix_change(community):
     ana = community["ana"]
     ana.sh("meshctl domain remove ana.example; meshctl config set certificate /etc/ssl/missing.crt")
@@ -199,7 +216,7 @@ def test_interactive_setup_waits_for_postfix_change(community):
         ana.run("sh", "-ec", printed_commands(terminal.read_until("press Enter.")))
         terminal.type("\x03")  # Ctrl-C
         assert "26/inet" in rollback_commands(terminal.read_until("restart postfix").lstrip("^C\r\n"))
-    with ana.terminal("meshctl", "setup", "relay") as terminal:
+    with ana.terminal(*wait_for_closed_port(community, "ana").split()) as terminal:
         assert terminal.read_until("Make these changes?").startswith("Port 25 is closed")
         terminal.type("y\n")
         output = terminal.read_until("Done.")
@@ -210,6 +227,7 @@ def test_interactive_setup_waits_for_postfix_change(community):
     changed = set(ana.sh(POSTFIX_CONFIG).splitlines()) - set(community.config_before.splitlines())
     assert sorted(line.split()[0] for line in changed) == ["26", "best_mx_transport", "localhost:25"]
     community.mail.deliver("marta@ana.example")  # via her old MX
+    assert "port25_closed" not in findings_after_check(community, "ana")
 
 
 def test_relay_runs_in_front_of_container(community):
@@ -219,11 +237,12 @@ def test_relay_runs_in_front_of_container(community):
     rosa.sh("meshctl config set certificate none")
     output = run_expecting_failure(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")  # podman 5 records that address
     assert "-p 26:25 instead of -p 25:25" in output
+    assert "port25_closed" not in findings_after_check(community, "rosa")
     rosa.sh(f"podman rm --force --time 0 {container.NAME}")
     output = run_expecting_failure(rosa, SETUP).replace("-p 0.0.0.0:", "-p ")
     assert output.startswith("Port 25 is closed") and "-p 25:25 instead of -p 26:25" in output, output
     container.start(rosa, 26)
-    assert "Done." in rosa.sh(SETUP)
+    assert "Done." in community.run("rosa", wait_for_closed_port(community, "rosa"))
     community.mail.deliver("marta@rosa.example")
 
 

@@ -547,6 +547,7 @@ void job_run(
 	        [JOB_CANARY] = run_canary,
 	        [JOB_HOME_PROBE] = run_home_probe,
 	        [JOB_MTA_PROBE] = run_mta_probe,
+	        [JOB_LOCAL_PORT] = run_noop,
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
 	        [JOB_HOME_QUEUE] = run_noop,

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * SMTP probes of a relay's public address (JOB_RELAY_PROBE), a friend's home over the VPN (JOB_HOME_PROBE)
- * and the local relay's MTA (JOB_MTA_PROBE). Only JOB_CANARY sends a message, to a relay over the VPN.
+ * and our own port 25 (JOB_MTA_PROBE, JOB_LOCAL_PORT). Only JOB_CANARY sends a message, over the VPN.
  *
  * Results depend on reply codes, enhanced status codes, host names and keys, never on reply wording.
  */
+#include <errno.h>
 #include <fnmatch.h>
+#include <ifaddrs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -17,6 +19,7 @@
 #include "agent/net/socket_table.h"
 #include "agent/net/tls.h"
 #include "proto/util/reason.h"
+#include "store/local_addresses.h"
 #include "store/relay_flags.h"
 
 enum {
@@ -374,4 +377,42 @@ void job_mta_probe(const struct worker *worker, const struct job_request *reques
 		found->reason = failure_reason(FAILURE_PORT_DIVERTED);
 	else
 		probe_local_mta(worker, found);
+}
+
+/* --- Our port 25, without a relay --- */
+
+static bool accepts_connection(const struct address *address)
+{
+	struct smtp_session session;
+	bool is_connected = smtp_connect(
+	        &session, NULL, &(struct endpoint){*address, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
+
+	if (is_connected)
+		smtp_read_greeting(&session); /* a client that speaks first may be banned */
+	smtp_close(&session);
+	return is_connected;
+}
+
+/* Connects instead of reading the socket table, because a container's port may have only a NAT rule. */
+void job_local_port(const struct worker *worker, const struct job_request *request, struct job_result *result)
+{
+	struct ifaddrs *interfaces;
+	bool is_open = false;
+
+	(void)worker;
+	(void)request;
+	if (getifaddrs(&interfaces) != 0) {
+		result->error = JOB_ERROR_FAILED;
+		result->reason = sockaddr_error(errno);
+		return;
+	}
+	for (const struct ifaddrs *at = interfaces; at != NULL && !is_open; at = at->ifa_next) {
+		struct address address = local_address_of(at->ifa_addr);
+
+		is_open =
+		        address.length > 0 && !address_is_loopback(&address) && accepts_connection(&address);
+	}
+	freeifaddrs(interfaces);
+	result->local_port.is_closed = !is_open;
+	result->local_port.is_loopback_only = !is_open && accepts_connection(&loopback_address);
 }

@@ -10,10 +10,13 @@ static struct mx_record records[2][2];
 static struct audited_server servers[2];
 static struct audited_host host;
 static struct domain_audit audit;
+static struct local_port_result port_25;
 
 static void tamper(enum node_index node, struct job_result *result)
 {
 	(void)node;
+	if (result->type == JOB_LOCAL_PORT)
+		result->local_port = port_25;
 	if (result->type != JOB_DOMAIN_AUDIT)
 		return;
 	job_result_fini(result);
@@ -32,6 +35,7 @@ static int setup(void **state)
 	}
 	audit = (struct domain_audit){
 	        .security = DELEGATION_UNSIGNED, .servers = servers, .server_count = 2, .hosts = &host};
+	port_25 = (struct local_port_result){0};
 	cluster.tamper = tamper;
 	cluster_start();
 	return 0;
@@ -130,6 +134,27 @@ static void set_mx(const char *name, enum mx_host_status status)
 	audit.host_count = name[0] != '\0';
 }
 
+static bool warns_of_closed_port(void)
+{
+	cluster_run(700);
+	return cluster_warning(LUZ, FINDING_PORT25_CLOSED) != NULL;
+}
+
+static void loopback_only_server_is_a_problem_only_as_the_sole_mx(void **state)
+{
+	(void)state;
+	port_25 = (struct local_port_result){.is_closed = true, .is_loopback_only = true};
+	set_mx("mail.test", MX_HOST_OURS);
+	assert_false(warns_of_closed_port()); /* the name servers still list the pool */
+	records[0][0] = records[1][0] = cluster.world.mx[0];
+	assert_true(warns_of_closed_port());
+	host.status = MX_HOST_ACCEPTS;
+	assert_false(warns_of_closed_port());
+	host.status = MX_HOST_OURS;
+	port_25.is_loopback_only = false; /* a stopped server has its own finding */
+	assert_false(warns_of_closed_port());
+}
+
 static void reports_alias_instead_of_missing_mx(void **state)
 {
 	(void)state;
@@ -171,5 +196,6 @@ UNIT_MAIN(CASE(blames_disagreement_on_server_without_our_mx),
         CASE(checks_signatures_only_with_ds_and_responding_server),
         CASE(no_response_is_failure_unless_resolver_answers),
         CASE(reports_other_mx_that_fails_or_receives_our_mail),
+        CASE(loopback_only_server_is_a_problem_only_as_the_sole_mx),
         CASE(another_backup_behind_this_server_is_fine), CASE(reports_alias_instead_of_missing_mx),
         CASE(only_null_mx_proves_that_mail_is_rejected), CASE(reports_proxied_mx_that_may_be_ours))
