@@ -537,6 +537,16 @@ const struct message_template diagnosis_templates[] = {
         },
         {
                 .code = "dns_only_by_resolver",
+                .detail = "parent_answers",
+                .headline = N_("the name servers for {domain} are not responding"),
+                .text = N_("This machine can query other name servers, but none of those for {domain}. Its "
+                           "resolver still returns an MX record, which may be cached or internal to your "
+                           "network."),
+                .quote = N_("The error was:"),
+                .impact = N_("Senders that get no answer will retry for a few days."),
+        },
+        {
+                .code = "dns_only_by_resolver",
                 .headline = N_("cannot test DNS for {domain} from here"),
                 .text = N_("This machine cannot reach the name servers for {domain}. Its resolver returns an "
                            "MX record, but that may be cached or internal to your network, so meshd cannot "

@@ -9,6 +9,8 @@ static bool should_alert(const struct finding *finding)
 {
 	if (finding->code == FINDING_DOMAIN_UNCLAIMED)
 		return finding->has_member; /* not if the MX merely resolves to our address */
+	if (finding->code == FINDING_DNS_ONLY_BY_RESOLVER)
+		return finding_has_detail(finding, "parent_answers");
 	if (finding->code == FINDING_QUEUED_MAIL_LOST && finding->count == 0)
 		return false;
 	if (finding_type(finding->code)->severity < SEVERITY_ACTION)

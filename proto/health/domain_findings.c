@@ -126,14 +126,26 @@ bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *d
 	return first_server(&entry->audit, true) == NULL && !entry->audit.resolver_answers;
 }
 
+/* Returns true if nothing on our side, such as a firewall, NAT or a lack of IPv6, explains the silence. */
+static bool should_reach_servers(const struct domain_audit *audit)
+{
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (audit->servers[i].is_local || audit->servers[i].reason.failure == FAILURE_NO_IPV4_ADDRESS)
+			return false;
+	}
+	return audit->server_count > 0 && audit->security != DELEGATION_UNKNOWN;
+}
+
 static struct finding diagnose_no_response(const struct domain_audit *audit)
 {
 	struct reason reason = audit->reason;
 
 	if (audit->server_count > 0)
 		reason = reason_about(audit->servers[0].name, audit->servers[0].reason);
-	return finding_make(audit->resolver_answers ? FINDING_DNS_ONLY_BY_RESOLVER : FINDING_DOMAIN_NS_FAULTY,
-	        NULL, &reason);
+	if (!audit->resolver_answers)
+		return finding_make(FINDING_DOMAIN_NS_FAULTY, NULL, &reason);
+	return finding_with_detail(finding_make(FINDING_DNS_ONLY_BY_RESOLVER, NULL, &reason),
+	        should_reach_servers(audit) ? "parent_answers" : NULL);
 }
 
 static struct finding diagnose_signatures(const struct domain_audit *audit)

@@ -325,6 +325,19 @@ static void unreached_relay_alerts_once_and_needs_evidence_to_resolve(void **sta
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
+static void silent_name_servers_alert_only_if_their_parent_answers(void **state)
+{
+	(void)state;
+	checks.count = 1;
+	domains[0].state = EVIDENCE_UNTESTED;
+	domains[0].diagnosis.code = FINDING_DNS_ONLY_BY_RESOLVER;
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	domains[0].diagnosis.detail = "parent_answers";
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
+	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
+}
+
 static void lost_mail_alerts_without_recovery_notice(void **state)
 {
 	(void)state;
@@ -656,6 +669,7 @@ UNIT_MAIN(TEST(a_problem_is_new_only_if_it_was_hidden_for_a_whole_day),
         TEST(reminds_daily_of_critical_problems_only), TEST(upgrade_does_not_resolve_a_retired_warning),
         TEST(resolves_outage_even_if_dns_is_untestable),
         TEST(a_domain_that_stays_broken_does_not_silence_later_failures),
+        TEST(silent_name_servers_alert_only_if_their_parent_answers),
         TEST(lost_mail_alerts_without_recovery_notice),
         TEST(unreached_relay_alerts_once_and_needs_evidence_to_resolve),
         TEST(a_second_dead_relay_gets_its_own_alert), TEST(a_warning_hidden_by_its_cause_is_not_resolved),

@@ -88,6 +88,14 @@ static void no_response_is_failure_unless_resolver_answers(void **state)
 	audit.reason = text_reason("SERVFAIL");
 	assert_diagnosis("domain_ns_faulty luz.test a: REFUSED");
 	audit.resolver_answers = true;
+	assert_diagnosis("dns_only_by_resolver/parent_answers luz.test a: REFUSED");
+	servers[1].is_local = true;
+	assert_diagnosis("dns_only_by_resolver luz.test a: REFUSED");
+	servers[1] = (struct audited_server){.name = "b", .reason.failure = FAILURE_NO_IPV4_ADDRESS};
+	assert_diagnosis("dns_only_by_resolver luz.test a: REFUSED");
+	servers[1] = servers[0];
+	audit.security = DELEGATION_UNKNOWN;
+	assert_diagnosis("dns_only_by_resolver luz.test a: REFUSED");
 	audit.server_count = 0;
 	assert_diagnosis("dns_only_by_resolver luz.test SERVFAIL");
 	assert_int_equal(cluster_view(LUZ).domains[0].stages[STAGE_MX].state, EVIDENCE_UNTESTED);
