@@ -79,12 +79,14 @@ remove_relay() {
 
 # --- Outbound mail ---
 
-# The commands from `setup outbound` saved the old values in smarthost.undo.
+# The commands from `setup outbound` saved the old values in smarthost.undo. If they were run out of order,
+# the saved values point to our port as well.
 print_postfix_removal() {
 	info "To remove it from %s, run:" Postfix
 	cat <<END
   cd ${postfix_config_dir:?}
   postconf -X relayhost
+  if grep -qs '^relayhost.*:925' smarthost.undo; then rm smarthost.undo; fi
   [ ! -e smarthost.undo ] || { xargs -d '\\n' postconf -e <smarthost.undo && rm smarthost smarthost.undo; }
   systemctl reload postfix
 END
@@ -131,6 +133,42 @@ warn_of_smarthost_removal() {
 	print_smarthost_removal
 }
 
+# postfix_routes: prints the settings and table entries that can name a smarthost.
+postfix_routes() (
+	set -f
+	postconf -x relayhost default_transport relay_transport || exit 0
+	for table in $(postconf -hx transport_maps sender_dependent_relayhost_maps \
+		sender_dependent_default_transport_maps | tr , ' '); do
+		case $table in
+		texthash:/* | regexp:/* | pcre:/*) cat "${table#*:}" ;;
+		*:/*) postmap -s "${table#proxy:}" ;;
+		*) echo "$table" ;;
+		esac || :
+	done
+)
+
+# server_routes: prints the mail server's routing settings, if it is one whose settings we can read.
+server_routes() {
+	case $mta in
+	postfix) postfix_routes ;;
+	exim) exim4 -bP routers || exim -bP routers ;;
+	*) ! listeners_on "$((home_port == 0 ? 25 : home_port))" | grep -q ' smtpd$' || cat "$smtpd_conf" ;;
+	esac 2>/dev/null
+}
+
+# require_unused_smarthost_port: exits if closing the port would strand the mail server's outbound mail.
+require_unused_smarthost_port() {
+	[ -n "${net:-}" ] && ! in_image || return 0
+	for file in "${etc%/*}"/*/smarthost-password; do
+		[ "$file" = "$etc/smarthost-password" ] || return 0 # closed, or another network has it
+	done
+	routes=$(server_routes | grep -E '^[^#]*(127[.][0-9.]+|169[.]254[.]25[.]25|localhost)]?::?925\b') ||
+		return 0
+	die "Nothing was changed, because your mail server still sends through port 925:
+		%s
+		Remove that setting, then run this command again." "$(quote "$routes")"
+}
+
 # close_smarthost_port DIRECTORY: removes the password and the `exit` settings. No reload is needed.
 close_smarthost_port() {
 	rm -f "$1/smarthost-password"
@@ -148,6 +186,7 @@ has_smarthost_port() {
 undo_smarthost_port() {
 	warn_of_smarthost_removal
 	confirm "Close the port now? [y/N]"
+	require_unused_smarthost_port
 	close_smarthost_port "$etc"
 	[ ! -e "$journal_dir/smarthost" ] || revert_entry line "$journal_dir/smarthost" "smarthost$tab$etc"
 	info "%s: restored the previous settings." outbound
@@ -282,6 +321,7 @@ if [ -t 0 ] && [ -n "${net:-}" ] && [ -n "$parts$vpns" ] && { [ $# = 0 ] || [ -n
 	print_plan
 	confirm "Continue? [y/N]"
 fi
+! is_selected smarthost || require_unused_smarthost_port
 [ -z "$relay_net" ] || ! is_selected relay || stop_relay "$relay_net"
 for part in $parts; do
 	revert_part "$part"

@@ -137,6 +137,7 @@ class TestHomeAndVps:
         luz.run("sendmail", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input="Subject: out\n\n")
         (message,) = wait_until("the message arrives", community.mail.inbox, SECONDS)
         assert f"[{community['vps'].public}]" in message
+        outbound_setup.run_printed_commands(luz, luz.sh("! meshctl undo outbound --yes"))
         run_with_interruptions(luz, "meshctl undo outbound")
         wait_until("the smarthost port closes", lambda: not is_listening(luz, 925))
         assert not luz.sh("ls /etc/meshd/undo")

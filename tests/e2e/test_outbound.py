@@ -300,6 +300,24 @@ def undo_instructions(luz):
     return output
 
 
+def assert_undo_refuses(luz, part="outbound"):
+    assert "still sends through port 925" in luz.sh(f"! meshctl undo --yes {part}")
+    assert luz.sh("meshctl config get exit; ss -Hlnt 'sport = :925' | grep .")
+
+
+def test_undo_keeps_the_port_open_while_postfix_uses_it(community, luz):
+    assert_undo_refuses(luz)
+    assert_undo_refuses(luz, part="")
+    luz.sh("cp -a /etc/postfix /tmp")
+    luz.sh("postconf relayhost >/etc/postfix/smarthost.undo")  # as if setup's commands ran out of order
+    outbound_setup.run_printed_commands(luz, undo_instructions(luz))
+    assert luz.sh("postconf -h relayhost") == "\n"
+    luz.sh(f"echo '@{LUZ} [127.0.0.25]:925' >/etc/postfix/senders; postmap /etc/postfix/senders")
+    luz.sh("postconf -e sender_dependent_relayhost_maps=hash:/etc/postfix/senders")
+    assert_undo_refuses(luz)
+    luz.sh("cp -a /tmp/postfix /etc; systemctl reload postfix")
+
+
 EARLIER_SMARTHOSTS = {
     "static login": ["smtp_sasl_password_maps=static:me:secret", "smtp_tls_wrappermode=yes"],
     "per-sender login": [
@@ -423,6 +441,7 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     outbound_setup.set_up(community, "luz")  # the commands are idempotent
     send_by_exim(community, f"by Exim, {is_split}")
     check_until_gone(community, "outbound_stuck")
+    assert_undo_refuses(luz)
     outbound_setup.run_printed_commands(luz, undo_instructions(luz))
     assert "router = dnslookup" in luz.run("exim4", "-bt", EXTERNAL_SENDER)
     check_for(community, "outbound_stuck/no_smarthost")
@@ -440,6 +459,7 @@ def test_opensmtpd_sends(community, luz):
     with client:
         client.sendmail(MARTA, EXTERNAL_SENDER, text)
     wait_for_message(community, "by OpenSMTPD")
+    assert_undo_refuses(luz)
     luz.sh("systemctl stop opensmtpd")
 
 
