@@ -386,9 +386,30 @@ half_installed_packages() {
 	dpkg-query -W -f '${db:Status-Abbrev} ${binary:Package}\n' | awk '/^iH/ { print $2 }'
 }
 
-# finish_installations: completes an interrupted dpkg run, since apt refuses to work until then.
-finish_installations() {
+# unfinished_packages: prints those that dpkg has begun to install or upgrade, but has not configured.
+unfinished_packages() {
+	dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' | awk '/^.[HUF]/ { print $2 }'
+}
+
+our_packages=${journal_dir%/*}/.installing # lists what we asked apt to install, until dpkg has finished
+
+# require_no_other_installation: exits if apt would finish an installation that we did not start, which could
+# restart the operator's services.
+require_no_other_installation() {
+	others=$(unfinished_packages | grep -vFx -e "$(cat "$our_packages" 2>/dev/null)" | xargs)
+	[ -n "$others" ] || return 0
+	die "These packages are only partly installed or upgraded: %s
+		If apt is still running, wait for it. Otherwise, run:
+		  dpkg --configure --pending
+		  %s
+		Then run this command again." "$others" \
+		"$(half_installed_packages | xargs echo apt install --fix-broken --reinstall)"
+}
+
+# finish_our_installation: completes an interrupted dpkg run, since apt refuses to work until then.
+finish_our_installation() {
 	DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure --pending || :
+	[ -n "$(unfinished_packages)" ] || return 0
 	apt_install --fix-broken || :
 	# shellcheck disable=SC2046 # split into words
 	apt_install --reinstall $(half_installed_packages) || :
@@ -397,9 +418,15 @@ finish_installations() {
 # install_packages PACKAGE...
 install_packages() {
 	has_apt || die "Install these packages first: %s" "$*"
-	if [ -z "$(half_installed_packages)" ] && apt_install "$@" >/dev/null; then return; fi
-	finish_installations </dev/null >/dev/null 2>&1
-	output=$(apt_install "$@") ||
+	require_no_other_installation
+	[ ! -e "$our_packages" ] || finish_our_installation </dev/null >/dev/null 2>&1
+	mkdir -p "${our_packages%/*}"
+	apt_install --simulate "$@" | sed -n 's/^Inst \([^ :]*\).*/\1/p' >>"$our_packages"
+	sync "$our_packages"
+	apt_status=0
+	output=$(apt_install "$@") || apt_status=$?
+	[ -n "$(unfinished_packages)" ] || rm "$our_packages"
+	[ $apt_status = 0 ] ||
 		die "apt-get failed:
 			%s
 			To refresh the package lists, run:

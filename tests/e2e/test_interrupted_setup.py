@@ -209,7 +209,7 @@ class TestOneMachine:
         machine.sh("ip address add 10.66.0.5 dev lo; meshctl init --yes --vpn-address 10.66.0.5")
         assert "10.66.0.5" in machine.sh("meshctl key") and not machine.sh("ls /etc/tinc")
 
-    def test_init_finishes_the_package_installation(self, machine):
+    def test_init_finishes_only_its_own_package_installation(self, machine):
         """Uses the real apt and dpkg, with a stand-in for the tinc package that kills them in each script."""
         control = "Package: tinc\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: test\n"
         killer = '#!/bin/sh\n! mkdir "/run/{}" || kill -s KILL -- "-$COMMAND_GROUP" $PPID\n'
@@ -229,6 +229,11 @@ class TestOneMachine:
             apt-get update"""
         )
         line = f"meshctl init {NEW_SERVER} --vpn tinc"
+        machine.write("/run/other/DEBIAN/control", control.replace("tinc", "other"))
+        machine.sh("dpkg-deb -Znone --build /run/other && dpkg --unpack /run/other.deb")
+        output = machine.sh(f"! {line}")
+        assert "install ok unpacked" in machine.sh("dpkg --status other")
+        outbound_setup.run_printed_commands(machine, output.partition("Then run")[0])
         for _ in ("preinst", "postinst"):
             assert run_until_killed(machine, line) is None
         machine.sh(line)

@@ -192,7 +192,8 @@ class Scenario:
 
     def test_a_backup_restores_the_vpn_and_installs_what_it_needs(self, community):
         def remove_nftables():
-            heir, apt_get = community["heir"], "case $* in *install*nftables*) umount /usr/sbin/nft ;; esac"
+            heir = community["heir"]
+            apt_get = "case $* in *simulate*) ;; *install*nftables*) umount /usr/sbin/nft ;; esac"
             heir.sh("mount --bind /dev/null /usr/sbin/nft")
             heir.write("/usr/local/bin/apt-get", f"#!/bin/sh\n{apt_get}\n", 0o755)
 
