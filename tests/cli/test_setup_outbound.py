@@ -110,7 +110,8 @@ def test_keeps_configured_exits_and_adds_new_ones_only_on_request(setup):
         (["ana", "paz"], {}, "On paz, run:\n  meshctl setup exit"),
         (["--server", "sendmail"], {}, "must be one of: Postfix"),
         (["--server", "maddy"], {}, "maddy cannot send"),
-        ([], {"domains": ""}, "Add your domain first"),
+        ([], {"domains": "", "relay": "no"}, "Add your domain first"),
+        ([], {"domains": "", "relay": "yes"}, "Run this command at home"),
         ([], {"home_host": "192.0.2.9"}, "Your mail server is at 192.0.2.9"),
     ],
 )

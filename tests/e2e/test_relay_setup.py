@@ -151,7 +151,7 @@ def test_bare_machine_becomes_relay_and_publisher(community):
     wait_for_pool(community, "paz")
     community.delegate("paz")
 
-    assert "loop" in run_expecting_failure(paz, "meshctl domain add paz.example")
+    assert "at home" in run_expecting_failure(paz, "meshctl domain add paz.example")
     pin = provider.sh(f"openssl pkey -in {KEY} -pubout -outform DER | sha256sum").split()[0]
     community.run("paz", f"meshctl setup home {provider.public} 25 pin {pin} --yes")
     community.run("paz", "meshctl domain add paz.example")

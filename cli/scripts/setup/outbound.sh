@@ -330,6 +330,10 @@ if [ "${1:-}" = --server ]; then
 fi
 set -f
 chosen=$*
+[ -n "$domains" ] || [ "$relay" = no ] || [ "$home_port" != 0 ] ||
+	die "This server is a relay without mailboxes. Run this command at home, on the server
+		that has them. To let that server send through this one, run this here:
+		  meshctl setup exit"
 [ -n "$domains" ] || die "Add your domain first:
 	  meshctl domain add DOMAIN"
 require_tools
