@@ -44,10 +44,13 @@ static int take_lock(int directory, const char *path)
 {
 	int lock = openat(directory, lock_name, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-	if (lock < 0)
+	if (lock < 0) {
 		fail_file(path_join(path, lock_name).text);
-	else
+	} else if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
+		fprintf(stderr, "%s\n",
+		        _("Waiting for another instance of meshctl, which may be at a prompt."));
 		flock(lock, LOCK_EX);
+	}
 	return lock;
 }
 

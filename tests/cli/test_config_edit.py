@@ -1,13 +1,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Behavior common to all commands that edit the configuration."""
 
+import fcntl
 import os
 import re
+import select
+import subprocess
 
 import pytest
 
 NOBODY = 65534
 needs_root = pytest.mark.sandbox(seconds=1)  # the `namespaces` marker provides only one user
+
+
+def test_reports_that_it_waits_for_another_command(server):
+    assert "Waiting" not in server.ok("domain", "add", "luz.example")
+    command = [server.meshctl, "--prefix", server.prefix, "domain", "remove", "luz.example"]
+    with open(server.etc / ".edit.lock", "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        waiting = subprocess.Popen(command, stderr=subprocess.PIPE, env={})
+        assert select.select([waiting.stderr], [], [], 60)[0]
+        assert server.read("domains") == "luz.example\n"
+    assert b"Waiting for another" in waiting.communicate()[1]
+    assert server.read("domains") == ""
 
 
 def test_preserves_comments_and_blank_lines(server):
