@@ -234,11 +234,11 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 		        _("meshd is sending a test alert through this command. If the command fails, the\n"
 		          "alert is mailed to alert_to instead. If nothing arrives, run:\n"
 		          "  meshctl status\n"));
-	else if (json_array_size(new) > 0 && strncmp(setting, "alert_", strlen("alert_")) == 0)
-		print("%s",
-		        _("meshd is sending a test alert. If it doesn't arrive, check your mail server's\n"
-		          "log and run:\n"
-		          "  meshctl status\n"));
+	else if (json_array_size(new) > 0 && strcmp(setting, "alert_to") == 0)
+		print(_("meshd is sending a test alert to %s.\n"
+		        "If it doesn't arrive, check your mail server's log and run:\n"
+		        "  meshctl status\n"),
+		        line_field(new, 0, "value"));
 	else if (json_array_size(new) > 0 && strcmp(line_field(new, 0, "value"), "no") != 0)
 		print_next_step(setting);
 }

@@ -283,7 +283,8 @@ require_working_exit() {
 	if [ -n "$ready" ]; then
 		drop_blocked_exits
 		info "Ready: %s can reach other mail servers on port 25." "$ready"
-		[ -z "${MESHD_ALERT_TO:-}" ] || info "A test alert is on its way."
+		[ -z "${MESHD_ALERT_TO:-}" ] ||
+			info "A test alert is on its way to %s. Check that it arrives." "$MESHD_ALERT_TO"
 	elif [ -n "$blocked" ]; then
 		explain_blocked_port
 	elif [ -n "$untested" ]; then
