@@ -289,11 +289,12 @@ static enum exit_status check_identity(
 	}
 	if (same_key == NULL && has_friend_named(settings, line->name)) {
 		snprintf(remedy, sizeof remedy,
-		        _("Change the name in the key line, or run:\n"
-		          "  meshctl friend add %s as OTHER_NAME\n"
-		          "If %s's old server is gone, block it first:\n"
-		          "  meshctl block %s"),
-		        key16_text(line->key).text, line->name, line->name);
+		        _("If you know that %s was reinstalled, block its old key, then try again:\n"
+		          "  meshctl block %s\n"
+		          "If this is a different server, change the name in its key line. If it is\n"
+		          "already a member, you can run this instead:\n"
+		          "  meshctl friend add %s as OTHER_NAME"),
+		        line->name, line->name, key16_text(line->key).text);
 		return fail_as(ERROR_CONFLICT, remedy,
 		        _("you already have a friend named %s with a different key"), line->name);
 	}
