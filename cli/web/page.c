@@ -144,17 +144,38 @@ static void write_checklist(FILE *out, const json_t *status)
 	free(text);
 }
 
+/* Returns the finding behind the headline, or NULL. A setup step does not count. */
+static const json_t *headline_finding(const json_t *status)
+{
+	return checklist_is_open(status) ? NULL : field_object(status, "cause");
+}
+
+/* Writes the findings whose "needs_action" flag matches, except the one behind the headline. */
+static void write_other_findings(FILE *out, const json_t *status, bool needs_action, json_t *shown)
+{
+	const json_t *domain, *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "domains"), i, domain) {
+		const json_t *diagnosis = field_object(domain, "diagnosis");
+
+		if (field_flag(diagnosis, "needs_action") == needs_action)
+			write_finding(out, status, diagnosis, true, shown);
+	}
+	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
+		if (field_flag(warning, "needs_action") == needs_action &&
+		        !json_equal(warning, headline_finding(status)))
+			write_finding(out, status, warning, false, shown);
+	}
+}
+
 static void write_findings(FILE *out, const json_t *status)
 {
-	const json_t *domains = json_object_get(status, "domains");
-	const json_t *warnings = json_object_get(status, "warnings");
 	json_t *shown = json_object();
 
-	for (size_t i = 0; i < json_array_size(domains); i++)
-		write_finding(
-		        out, status, field_object(json_array_get(domains, i), "diagnosis"), true, shown);
-	for (size_t i = 0; i < json_array_size(warnings); i++)
-		write_finding(out, status, json_array_get(warnings, i), false, shown);
+	write_finding(out, status, headline_finding(status), true, shown);
+	write_other_findings(out, status, true, shown);
+	write_other_findings(out, status, false, shown);
 	if (json_object_size(shown) > 0)
 		html(out, "</section>\n");
 	json_decref(shown);
@@ -276,13 +297,13 @@ static void write_overview(FILE *out, const json_t *answers)
 {
 	const json_t *status = json_object_get(answers, "status");
 
-	write_outage(out, status);
 	html(out, "<div class='summary'>\n");
 	if (checklist_is_only_concern(status))
 		write_checklist(out, status);
 	else
 		write_findings(out, status);
 	html(out, "<div>\n");
+	write_outage(out, status);
 	if (json_array_size(json_object_get(status, "domains")) > 0) {
 		page_write_mail_path(out, status);
 		page_write_outbound_summary(out, status);

@@ -103,9 +103,9 @@ static bool carries_mail(const struct relay *relay)
 
 /*
  * Writes one half of the diagram: a band to each relay from the senders (`end_x` 0) or from the home (`end_x`
- * 100). At that end the bands lie side by side.
+ * 100). At that end the bands lie side by side. If `is_cut`, no mail passes through this half.
  */
-static void write_bands(FILE *out, const struct week *week, int end_x)
+static void write_bands(FILE *out, const struct week *week, int end_x, bool is_cut)
 {
 	int height = RELAY_HEIGHT * (int)week->relay_count;
 	int relay_x = 100 - end_x;
@@ -117,8 +117,8 @@ static void write_bands(FILE *out, const struct week *week, int end_x)
 		double width = BAND_WIDTH_MIN + ALL_BANDS_WIDTH * relay->share;
 		double relay_y = RELAY_HEIGHT * (i + 0.5) - width / 2;
 
-		html(out, "<g class='%s'>", relay_tone(relay));
-		if (carries_mail(relay)) {
+		html(out, "<g class='%s'>", is_cut ? TONE_BAD : relay_tone(relay));
+		if (!is_cut && carries_mail(relay)) {
 			/*
 			 * Trace the band's outline: along the top edge to the relay, down, and back along the
 			 * bottom.
@@ -168,6 +168,25 @@ static const char *home_tone(const json_t *status)
 	return tone;
 }
 
+static bool is_broken_at(const json_t *domain, const char *stage)
+{
+	return field_equals(
+	        find_by_field(json_object_get(domain, "stages"), "stage", stage), "state", "broken");
+}
+
+/* Tests whether relays can deliver the mail of at least one domain. */
+static bool home_receives_mail(const json_t *status)
+{
+	const json_t *domain;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "domains"), i, domain) {
+		if (!is_broken_at(domain, "mta") && !is_broken_at(domain, "home"))
+			return true;
+	}
+	return false;
+}
+
 static void write_flow_diagram(FILE *out, const json_t *status, const struct week *week)
 {
 	unsigned long total = week->total < (double)INT32_MAX ? (unsigned long)week->total : INT32_MAX;
@@ -176,12 +195,12 @@ static void write_flow_diagram(FILE *out, const json_t *status, const struct wee
 	html(out, "<p class='end plain'><b>%s</b><small>", "Internet");
 	html_text(out, ngettext("%lu message", "%lu messages", total), total);
 	html(out, "<br>%s</small></p>\n", _("in 7 days"));
-	write_bands(out, week, 0);
+	write_bands(out, week, 0, false);
 	html(out, "<ul>\n");
 	for (unsigned i = 0; i < week->relay_count; i++)
 		write_relay_box(out, week, &week->relays[i]);
 	html(out, "</ul>\n");
-	write_bands(out, week, 100);
+	write_bands(out, week, 100, !home_receives_mail(status));
 	html(out, "<p class='end %s'><b>%s</b><small>%s</small></p>\n</div>\n", home_tone(status),
 	        field_text(status, "name"), _("your mailboxes"));
 }

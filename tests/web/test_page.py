@@ -82,6 +82,22 @@ def test_diagram_shows_relay_states_and_proportional_bands(site, browser):
     assert 1.7 < ana / rosa < 2.1
 
 
+@pytest.mark.parametrize("width", [LAPTOP_WIDTH, 360])
+def test_a_dead_home_gets_no_mail_and_its_fix_comes_first(site, browser, width):
+    cause = {"code": "mta_down", "domain": "luz.example", "needs_action": True}
+    site.status.update(state="failing", cause=cause, kept={})
+    for domain in site.status["domains"]:
+        browser.open(site.url, width)
+        assert browser.each("#path svg", "e.querySelectorAll('path:not(.cut)').length") == [2, 2]
+        domain["diagnosis"], domain["stages"][0]["state"] = cause, "broken"
+    browser.open(site.url, width)
+    if directory := os.environ.get("SCREENSHOTS"):
+        browser.screenshot(f"{directory}/dead-home-{width}.png")
+    assert browser.each("#path svg", "e.querySelectorAll('path:not(.cut)').length") == [2, 0]
+    assert browser.each("section", "e.id")[:3] == ["findings", "outage", "path"]
+    assert browser.each("#findings pre")[0].startswith("Restart the mail server")
+
+
 def test_weekly_chart_shows_when_a_relay_stopped(site, browser):
     browser.open(site.url + DETAILS)
     assert browser.each("#week td:nth-child(2)") == ["4min ago", "11min ago", "2d ago"]
@@ -109,6 +125,7 @@ def test_an_outage_is_shown_once_for_all_domains(site, browser):
     site.status["warnings"] = []
     for domain in site.status["domains"]:
         domain["diagnosis"] = {"code": "vpn_down", "domain": domain["domain"], "needs_action": True}
+    site.status["cause"] = site.status["domains"][0]["diagnosis"]
     browser.open(site.url)
     assert browser.each("#findings h3") == ["Problem: your VPN is down"]
 
