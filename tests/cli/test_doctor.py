@@ -55,6 +55,14 @@ def test_reports_incomplete_check(server, doctor, code, text):
     assert "found no problems" not in server.fails("doctor", status=WARNING)
 
 
+def test_restored_relay_needs_setup(doctor, tmp_path):
+    check, code = "39-restored-relay", f"depth=quick relay=yes relay_config={tmp_path}/relay"
+    assert "meshctl setup relay" in doctor(code, check)[1][0]["remedy"]
+    assert not codes(doctor(f"{code} relay=no", check))
+    (tmp_path / "relay").mkdir()
+    assert not codes(doctor(code, check))
+
+
 def test_lists_failures_before_skipped_checks(doctor):
     assert codes(doctor('run_check() { not_run "None."; fact ntp_off; }')) == ["ntp_off", NOT_RUN]
 
