@@ -51,12 +51,22 @@ function is_match(value, pattern,    part) {
 	return sub(/[*+]$/, "", pattern) ? index(value, pattern) == 1 : value == pattern
 }
 
+# Like is_match, for each "~"-separated part of a concatenation.
+function all_match(values, patterns,    value, pattern, i) {
+	split(patterns, pattern, "~")
+	for (i = split(values, value, "~"); i > 0; i--) {
+		if (!is_match(value[i], pattern[i]))
+			return 0
+	}
+	return 1
+}
+
 # Returns true if a list, set or map has the value. For a map, also sets `mapped`.
 function contains(list, value,    count, items, entry, i) {
 	count = split(list ~ /^@/ ? elements[table, substr(list, 2)] : list, items, ",")
 	for (i = 1; i <= count; i++) {
 		split(items[i], entry, "=")
-		if (is_match(value, entry[1])) {
+		if (all_match(value, entry[1])) {
 			mapped = entry[2]
 			return 1
 		}
@@ -67,7 +77,8 @@ function contains(list, value,    count, items, entry, i) {
 # Rewrites a rule so that each operand is one word: "{ 25 : 10.0.0.2 . 26, 80 : goto a }" becomes
 # "25=10.0.0.2~26,80=goto~a". Also moves iptables' "!" behind the option, as in nftables.
 function normalize(text,    before, after, inside) {
-	gsub(/(comment|prefix) "[^"]*"|--comment [^" ]+/, "", text)
+	gsub(/ [-a-z]*(comment|prefix) "[^"]*"| --comment [^" ]+/, "", text)
+	gsub(/ counter packets [0-9]+ bytes [0-9]+/, "", text)
 	gsub(/"/, "", text)
 	sub(/fib daddr( [.] iif)?/, "fib", text)
 	while (match(text, /! -[-a-z]+/))
@@ -97,12 +108,18 @@ function is_met(value, operator, operand) {
 }
 
 # nft prints "xt" or "#" for a part of an iptables rule that it cannot translate.
-function applies(rule,    count, word, i) {
+function applies(rule,    count, word, values, i) {
 	if (rule ~ /(udp|sctp) [sd]port|xt match|#/ || rule ~ (family == "ip" ? "(^| )ip6 " : "(^| )ip "))
 		return 0
 	count = split(rule, word, " ")
 	for (i = 1; i < count; i++) {
-		if (word[i] in actual && !is_met(actual[word[i]], word[i + 1], word[i + 2]))
+		if (!(word[i] in actual))
+			continue
+		if (word[i + 1] == ".")
+			values = values actual[word[i]] "~"
+		else if (is_met(values actual[word[i]], word[i + 1], word[i + 2]))
+			values = ""
+		else
 			return 0
 	}
 	return 1

@@ -15,7 +15,7 @@ ip tuntap add wg0 mode tun; ip link set wg0 up; ip address add 10.7.0.1/24 dev w
 ip link add docker0 up type bridge; ip address add 172.17.0.1/16 dev docker0
 """
 TABLE = """table inet old {
-    set mail { type inet_service; elements = { 20, 21, 22, 23, 24, 25, 465, 587, 993 }; }
+    set mail { type inet_service; counter; elements = { 21, 22, 23, 25 comment "smtp", 465, 587, 993 }; }
     set web { type inet_service; elements = { 80, 443 }; }
     map homes { type inet_service : ipv4_addr; elements = { 21 : 172.17.0.2, 25 : 10.7.0.2 }; }
     chain tunnel { dnat ip to 10.7.0.2; }
@@ -50,6 +50,8 @@ def forwarding_rules(build):
         f"ip saddr != 10.7.0.0/24 tcp dport != {{ 22, 655 }} {NFT_DNAT}",
         f"tcp dport > 22 {NFT_DNAT}",
         "dnat ip to tcp dport map @homes",
+        "dnat ip to ip daddr . tcp dport map { 203.0.113.22 . 25 : 10.7.0.2 . 25 }",
+        f"meta l4proto . th dport {{ tcp . 25 }} {NFT_DNAT}",
         "tcp dport 25 dnat ip6 to [fd07::2]:25",
         "tcp dport 25 redirect to :2525",
     ],
@@ -77,6 +79,7 @@ def test_follows_other_chains(forwarding_rules, rules):
         f"tcp dport {{ 250, 2525, 26-1024 }} {NFT_DNAT}:25",
         "tcp dport @web jump tunnel; tcp dport != @mail jump tunnel; udp dport 25 jump tunnel",
         "tcp dport 25 accept; jump tunnel",
+        "meta l4proto . th dport { udp . 25, tcp . 993 } jump tunnel",
         "iifname wg0 jump tunnel; ip daddr 203.0.113.23 jump tunnel",
         "tcp dport 25 dnat ip to 172.17.0.2:25",
         "dnat ip to tcp dport map { 25 : 172.17.0.2 . 25, 993 : 10.7.0.2 . 993 }",
