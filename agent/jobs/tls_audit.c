@@ -134,10 +134,15 @@ static bool is_static_mx(const struct audit *audit, const char *name)
 /* Sets `host->tlsa`. Returns the response with the records, or NULL; the caller frees it. */
 static ldns_pkt *look_up_tlsa(const struct audit *audit, struct dns_client *client, struct tls_host *host)
 {
-	ldns_pkt *response = dns_query_uncached(client, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA);
+	ldns_pkt *response = NULL;
 	struct dns_zone zone;
 
-	/* Most hosts have nothing to test, so this cheap query comes before the validation. */
+	/*
+	 * Most hosts have nothing to test, so a cheap query comes before the validation. A provider's zone
+	 * may be unsigned and unable to answer it.
+	 */
+	if (dns_name_is_within(host->name, audit->request->zone) || is_static_mx(audit, host->name))
+		response = dns_query_uncached(client, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA);
 	if (response != NULL) {
 		struct tlsa_set set = dns_read_tlsa(response);
 

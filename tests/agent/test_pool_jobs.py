@@ -23,7 +23,19 @@ from tests.agent.dns_rig import (
     name_servers,
     without_authority,
 )
-from tests.agent.scripted_dns import CLOSED, ONE, LOCAL6, PUBLIC, REGISTRY, THREE, TTL_S, TWO, Key, Zone
+from tests.agent.scripted_dns import (
+    CLOSED,
+    ONE,
+    LOCAL6,
+    PUBLIC,
+    REGISTRY,
+    RESOLVER,
+    THREE,
+    TTL_S,
+    TWO,
+    Key,
+    Zone,
+)
 from tests.support import sandbox
 
 pytestmark = [pytest.mark.namespaces(seconds=5), pytest.mark.usefixtures("net")]
@@ -269,6 +281,33 @@ def test_dane_is_seen_as_senders_see_it(net, job, records, name, local):
     host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}", is_parent_signed=True, key=key)
     net.cache = [Zone(DOMAIN, local)] if local else []
     assert job("dane-lookup", domains=[DOMAIN])["answers"][0]["hosts"] == [{"name": name, "has_tlsa": True}]
+
+
+@pytest.mark.parametrize(
+    "mx, failures, status, has_tlsa",
+    [
+        ("mail.plain.example.", ["TLSA"], "signed", [False]),
+        ("alias.plain.example.", ["TLSA"], "signed", [False]),
+        ("alias", ["TLSA"], "signed", [True]),
+        ("mail.plain.example.", ["A", "TLSA"], "unknown", []),
+    ],
+    ids=["unsigned-host", "unsigned-alias", "signed-alias", "not-provably-unsigned"],
+)
+def test_unsigned_provider_gets_no_tlsa_query(net, job, mx, failures, status, has_tlsa):
+    key, alias = Key(), "alias CNAME mail.plain.example."
+    records = f"@ MX 1 {mx}\n{alias}\n_25._tcp.alias TLSA 3 1 1 {'ab' * 32}"
+    parent = f"luz DS {key.ds(DOMAIN)}\nplain NS ns.plain\nns.plain A {TWO}"
+    host(net, {ONE: records}, parent=parent, is_parent_signed=True, key=key)
+    net.zones[TWO] = [Zone("plain.example", f"mail A {TWO}\n{alias}")]
+    net.tamper[TWO] = fail = failing(*failures)
+    net.tamper[RESOLVER] = (
+        lambda reply, is_tcp: fail(reply, is_tcp) if "plain" in str(reply.question) else None
+    )
+    [answer] = job("dane-lookup", domains=[DOMAIN])["answers"]
+    assert (answer["status"], [each["has_tlsa"] for each in answer["hosts"]]) == (status, has_tlsa)
+    if has_tlsa == [False]:
+        assert [each["dane"] for each in job("domain-audit", zone=DOMAIN)["tls"]["hosts"]] == ["absent"]
+        assert "_25._tcp" not in str(net.queries)
 
 
 def test_lame_server_does_not_make_the_parent_unsigned(net, pool_dnssec):

@@ -73,6 +73,33 @@ static enum dns_security validate_public(
 	return security;
 }
 
+/* Returns true if `host` is provably in an unsigned zone. For an alias, the CNAME record itself decides. */
+static bool is_unsigned_host(struct dns_validator *validator, const char *host)
+{
+	ldns_pkt *response;
+	enum dns_security security = validate_public(validator, host, LDNS_RR_TYPE_A, &response);
+
+	if (security == DNS_INSECURE &&
+	        dns_find_record(ldns_pkt_answer(response), host, LDNS_RR_TYPE_CNAME) != NULL) {
+		ldns_pkt_free(response);
+		security = validate_public(validator, host, LDNS_RR_TYPE_CNAME, &response);
+	}
+	ldns_pkt_free(response);
+	return security == DNS_INSECURE;
+}
+
+/*
+ * Looks up the TLSA records of `host`. Some unsigned zones, such as Microsoft 365's, fail that query, so
+ * senders skip it for an unsigned host (RFC 7672 2.2.2). The result is then DNS_INSECURE, with no response.
+ */
+static enum dns_security query_tlsa(struct dns_validator *validator, const char *host, ldns_pkt **response)
+{
+	*response = NULL;
+	if (is_unsigned_host(validator, host))
+		return DNS_INSECURE;
+	return validate_public(validator, tlsa_text(host, NULL).name, LDNS_RR_TYPE_TLSA, response);
+}
+
 struct tlsa_set dns_validate_tlsa(
         struct dns_client *client, struct dns_zone *zone, const char *host, ldns_pkt **kept)
 {
@@ -82,7 +109,7 @@ struct tlsa_set dns_validate_tlsa(
 	ldns_pkt *response;
 
 	dns_validator_init(&validator, client, zone);
-	security = validate_public(&validator, tlsa_text(host, NULL).name, LDNS_RR_TYPE_TLSA, &response);
+	security = query_tlsa(&validator, host, &response);
 	if (security == DNS_SECURE) {
 		set = dns_read_tlsa(response);
 		set.status = set.count > 0 || set.has_others ? TLSA_VALIDATED : TLSA_NONE;
@@ -120,8 +147,7 @@ static void read_hosts(const ldns_rr_list *records, struct dane_answer *answer)
 static bool look_up_host(struct dns_validator *validator, struct dane_host *host)
 {
 	ldns_pkt *response;
-	enum dns_security security =
-	        validate_public(validator, tlsa_text(host->name, NULL).name, LDNS_RR_TYPE_TLSA, &response);
+	enum dns_security security = query_tlsa(validator, host->name, &response);
 
 	host->has_tlsa = security == DNS_SECURE &&
 	                 dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_TLSA) != NULL;
