@@ -4,6 +4,7 @@
  *
  * The checks in cli/scripts/doctor.d/ collect them without duplicating meshd's checks. Like any finding, each
  * fact has a row in proto/health/findings.def, which also lists the meshd findings that it explains.
+ * The instructions for MTA-STS are facts too, although they come from meshd's audit (render/mta_sts.h).
  */
 #pragma once
 

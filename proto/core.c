@@ -318,6 +318,12 @@ uint32_t core_query_queues(struct core *core, struct timestamp now, const char *
 	return id;
 }
 
+void core_check_mta_sts(struct core *core, struct timestamp now)
+{
+	domain_auditor_offer_sts(&core->auditor, now.mono_ms);
+	core_check(core, now);
+}
+
 void core_check_dnssec(struct core *core, struct timestamp now)
 {
 	core->ctx.now = now;

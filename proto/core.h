@@ -81,6 +81,9 @@ void core_check(struct core *core, struct timestamp now);
  */
 uint32_t core_query_queues(struct core *core, struct timestamp now, const char *address);
 
+/* Like core_check(), but also works out an MTA-STS policy for the domains that have none. */
+void core_check_mta_sts(struct core *core, struct timestamp now);
+
 /* Starts only the lookups of the pools' name servers, DS records and signatures. */
 void core_check_dnssec(struct core *core, struct timestamp now);
 

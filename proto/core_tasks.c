@@ -355,7 +355,7 @@ static bool prepare_audit(struct core *core, struct bytes subject, struct job_re
 	memcpy(request->own_label, key16_text(core->ctx.key).text, sizeof request->own_label);
 	memcpy(request->zone, subject.data, subject.length);
 	request->tls = domain_auditor_tls_request(
-	        &core->ctx, &core->members, mx_monitor_get(&core->mx_monitor, request->zone));
+	        &core->auditor, &core->ctx, &core->members, mx_monitor_get(&core->mx_monitor, request->zone));
 	return true;
 }
 

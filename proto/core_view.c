@@ -426,6 +426,13 @@ struct dns_records core_view_dns_records(const struct core *core, const struct d
 	return dns_records_list(&core->ctx, &inputs, &core->path_checks, options);
 }
 
+struct sts_plan core_view_mta_sts(const struct core *core, const struct path_check *check)
+{
+	struct health_inputs inputs = core_health_inputs(core);
+
+	return mta_sts_plan(&core->ctx, &inputs, check);
+}
+
 struct outbound_view core_view_outbound(const struct core *core)
 {
 	struct health_inputs inputs = core_health_inputs(core);

@@ -13,6 +13,7 @@
 #include "proto/health/check_round.h"
 #include "proto/health/dns_records.h"
 #include "proto/health/dnssec_findings.h"
+#include "proto/health/mta_sts.h"
 #include "proto/health/outbound.h"
 #include "proto/health/relay_health.h"
 #include "proto/health/warnings.h"
@@ -173,6 +174,9 @@ struct mx_view core_view_mx(const struct core *core, const char *domain);
 
 /* Lists the DNS records that this member needs. The caller frees them with dns_records_fini(). */
 struct dns_records core_view_dns_records(const struct core *core, const struct dns_options *options);
+
+/* Returns the next MTA-STS step for a local domain. `check` is from core_view_node(). */
+struct sts_plan core_view_mta_sts(const struct core *core, const struct path_check *check);
 
 /* These return the state of outbound mail and of a local domain's SPF record, respectively. */
 struct outbound_view core_view_outbound(const struct core *core);

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -52,12 +51,18 @@ static void close_handles(struct process *process)
 	uv_close((uv_handle_t *)&process->child_signal, on_handle_closed);
 }
 
+/* Returns -1 on failure. A file sealed for `output_max` has a fixed size, but we share the child's offset. */
+static off_t bytes_written(int file)
+{
+	return lseek(file, 0, (fcntl(file, F_GET_SEALS) & F_SEAL_GROW) != 0 ? SEEK_CUR : SEEK_END);
+}
+
 /* Reads the child's captured output. On failure, returns false and leaves the output empty. */
 static bool read_output(int file, struct process_result *result)
 {
-	struct stat status = {.st_size = 0};
-	bool is_readable = file < 0 || (fstat(file, &status) == 0 && status.st_size <= PROCESS_OUTPUT_MAX);
-	size_t size = is_readable ? (size_t)status.st_size : 0;
+	off_t written = file >= 0 ? bytes_written(file) : 0;
+	bool is_readable = written >= 0 && written <= PROCESS_OUTPUT_MAX;
+	size_t size = is_readable ? (size_t)written : 0;
 
 	result->output = allocate(size + 1, 1);
 	if (size > 0 && pread(file, result->output, size, 0) != (ssize_t)size) {
@@ -147,9 +152,14 @@ static int create_files(struct process *process, const struct process_options *o
 	for (int i = 0; i < STANDARD_FILES; i++) {
 		bool is_inherited = options->is_interactive && (i != STDIN_FILENO || input->data == NULL);
 
-		if (!is_inherited && (process->files[i] = memfd_create("process", MFD_CLOEXEC)) < 0)
+		if (!is_inherited &&
+		        (process->files[i] = memfd_create("process", MFD_CLOEXEC | MFD_ALLOW_SEALING)) < 0)
 			return -errno;
 	}
+	if (options->output_max > 0 &&
+	        (ftruncate(process->files[STDOUT_FILENO], options->output_max) != 0 ||
+	                fcntl(process->files[STDOUT_FILENO], F_ADD_SEALS, F_SEAL_GROW) != 0))
+		return -errno;
 	if (input->length > 0 &&
 	        pwrite(process->files[STDIN_FILENO], input->data, input->length, 0) != (ssize_t)input->length)
 		return UV_ENOSPC;

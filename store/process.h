@@ -32,6 +32,7 @@ struct process_options {
 	bool shares_group;
 
 	unsigned timeout_ms; /* kill the child after this long; 0 for no limit */
+	unsigned output_max; /* bytes; further writes to a captured stdout fail. 0 for no such limit */
 };
 
 enum process_outcome {

@@ -70,6 +70,12 @@ static json_t *run_check(struct agent *agent, const struct call *call)
 	return run_status(agent, call);
 }
 
+static json_t *run_check_mta_sts(struct agent *agent, const struct call *call)
+{
+	core_check_mta_sts(agent->core, call->now);
+	return run_status(agent, call);
+}
+
 /* The arguments are a string with any of the words "dane" and "move", then the names of exits. */
 static json_t *run_dns(struct agent *agent, const struct call *call)
 {
@@ -231,6 +237,7 @@ static const struct command {
         {"status", 0, 0, run_status},
         {"why", 1, 1, run_why},
         {"check", 0, 0, run_check},
+        {"check-mta-sts", 0, 0, run_check_mta_sts},
         {"dns", 1, 1 + EXITS_MAX, run_dns},
         {"confirm-move", 2, 2, run_confirm_move},
         {"dnssec", 0, 0, run_dnssec},

@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "agent/control/json_dns.h"
 #include "agent/control/json_exit.h"
 #include "agent/control/json_fields.h"
 #include "agent/control/json_outbound.h"
@@ -253,6 +254,7 @@ static json_t *local_domain_object(
 		set(object, "static_mx",
 		        json_pack("{s:i, s:s, s:b}", "preference", check->mx.preference, "host",
 		                check->mx.host, "is_pool_ready", check->is_pool_ready));
+	json_add_mta_sts(object, core, check);
 	return object;
 }
 

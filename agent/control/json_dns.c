@@ -57,3 +57,45 @@ json_t *json_add_dns_records(json_t *object, const struct core *core, const stru
 	set(object, "dns_records", list);
 	return object;
 }
+
+static const char *const sts_step_names[STS_STEPS] = {
+        [STS_STEP_DONE] = "done",
+        [STS_STEP_NO_LOOKUP] = "no_lookup",
+        [STS_STEP_BLOCKED] = "blocked",
+        [STS_STEP_UNTESTED] = "untested",
+        [STS_STEP_NO_CURL] = "no_curl",
+        [STS_STEP_UNREADABLE] = "unreadable",
+        [STS_STEP_CERTIFICATE] = "certificate",
+        [STS_STEP_NO_CERTIFICATE] = "no_certificate",
+        [STS_STEP_TOO_FEW_CERTIFICATES] = "too_few_certificates",
+        [STS_STEP_OFFER] = "offer",
+        [STS_STEP_POLICY] = "policy",
+        [STS_STEP_MX] = "mx",
+};
+
+static json_t *policy_object(const struct sts_plan *plan)
+{
+	json_t *object = json_object(), *patterns = json_array();
+
+	set_text(object, "mode", sts_mode_keywords[plan->mode]);
+	set_integer(object, "max_age_s", plan->max_age_s);
+	for (unsigned i = 0; i < plan->pattern_count; i++)
+		append(patterns, json_string(plan->patterns[i]));
+	set(object, "mx", patterns);
+	return object;
+}
+
+void json_add_mta_sts(json_t *object, const struct core *core, const struct path_check *check)
+{
+	struct sts_plan plan = core_view_mta_sts(core, check);
+	json_t *sts;
+
+	if (plan.step == STS_STEP_UNUSED)
+		return;
+	sts = json_pack("{s:s, s:s*}", "step", sts_step_names[plan.step], "host", plan.host);
+	set_flag(sts, "is_offer", plan.is_offer);
+	set_reason(sts, &plan.reason);
+	if (plan.step == STS_STEP_OFFER || plan.step == STS_STEP_POLICY)
+		set(sts, "policy", policy_object(&plan));
+	set(object, "mta_sts", sts);
+}

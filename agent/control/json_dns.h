@@ -10,3 +10,6 @@
 
 /* Adds "dns_records" to `object`, and returns `object`. `options` may be NULL. */
 json_t *json_add_dns_records(json_t *object, const struct core *core, const struct dns_options *options);
+
+/* Adds "mta_sts" to the `object` for a local domain, unless the domain does not use MTA-STS. */
+void json_add_mta_sts(json_t *object, const struct core *core, const struct path_check *check);

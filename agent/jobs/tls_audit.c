@@ -12,15 +12,22 @@
 #include "agent/jobs/smtp/client.h"
 #include "store/process.h"
 
-enum { POLICY_TIMEOUT_MS = 15000, AUDIT_TIMEOUT_MS = 33000 };
+enum {
+	POLICY_TIMEOUT_MS = 15000,
+	AUDIT_TIMEOUT_MS = 33000,
+	POLICY_SIZE_MAX = 65536,   /* RFC 8461 3.3 */
+	CERTIFICATE_NAMES_MAX = 8, /* names to look up for each relay */
+};
 
-/* Shared between threads. Each thread writes only its own host. */
+/* Shared between threads. Each thread writes only its own host or relay. */
 struct audit {
 	struct dns_client client;
 	const char *helo_name;
 	const struct job_request *request;
+	const struct domain_audit *domain;
 	bool may_be_signed;
 	struct tls_audit *found;
+	struct tls_host relays[CARD_SELECTED_MAX]; /* for those in the request; named only if certified */
 };
 
 /* Returns the entry for `name`, adding it if necessary, or NULL if the list is full. */
@@ -99,18 +106,28 @@ void tls_audit_read_policy(struct tls_audit *tls, char *text)
 	tls->sts_mode = has_version && is_complete ? mode : STS_MODE_UNKNOWN;
 }
 
-/* Follows no redirects (RFC 8461 3.3). If this fails, `meshctl doctor` shows why. */
+/* Follows no redirects (RFC 8461 3.3). Before 8.4, curl limits only downloads of a known length. */
 static void fetch_policy(struct tls_audit *tls, const char *domain)
 {
 	char url[sizeof "https://mta-sts./.well-known/mta-sts.txt" + DOMAIN_LENGTH_MAX];
-	const char *const argv[] = {"curl", "-q", "-fs", "--max-filesize", "65536", url, NULL};
-	const struct process_options options = {
-	        .argv = argv, .shares_group = true, .timeout_ms = POLICY_TIMEOUT_MS};
+	const char *const argv[] = {"curl", "-q", "-fsS", "--max-filesize", "65536", url, NULL};
+	const struct process_options options = {.argv = argv,
+	        .shares_group = true,
+	        .timeout_ms = POLICY_TIMEOUT_MS,
+	        .output_max = POLICY_SIZE_MAX};
 	struct process_result result;
 
 	snprintf(url, sizeof url, "https://mta-sts.%s/.well-known/mta-sts.txt", domain);
-	if (process_run(&options, &result))
+	if (process_run(&options, &result)) {
+		sanitize_text((struct bytes){(const uint8_t *)result.output, strcspn(result.output, "\r\n")},
+		        tls->sts_reason.text);
 		tls_audit_read_policy(tls, result.output);
+	} else {
+		tls->sts_reason = text_reason(result.message);
+		tls->lacks_curl = result.outcome == PROCESS_NOT_STARTED;
+	}
+	if (tls->sts_mode != STS_MODE_UNKNOWN)
+		tls->sts_reason = NO_REASON;
 	free(result.output);
 }
 
@@ -124,11 +141,32 @@ static void note_dane(struct tls_host *host, enum dane_check result, struct reas
 	host->reason = reason;
 }
 
+static void note_certificate(struct tls_host *host, bool is_valid)
+{
+	if (host->certificate != CERTIFICATE_INVALID)
+		host->certificate = is_valid ? CERTIFICATE_VALID : CERTIFICATE_INVALID;
+}
+
 static bool is_static_mx(const struct audit *audit, const char *name)
 {
 	uint8_t key[KEY16_SIZE];
 
 	return key16_parse_label(name, key) && strcmp(key16_text(key).text, audit->request->own_label) == 0;
+}
+
+static bool has_mx_record(const struct audit *audit, const char *name)
+{
+	for (unsigned i = 0; i < audit->domain->host_count; i++) {
+		if (strcmp(audit->domain->hosts[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Our own MX name cannot have a CA's certificate. */
+static bool is_sts_host(const struct audit *audit, const char *name)
+{
+	return audit->found->sts_scope != STS_SCOPE_NONE && !is_static_mx(audit, name);
 }
 
 /* Sets `host->tlsa`. Returns the response with the records, or NULL; the caller frees it. */
@@ -198,22 +236,28 @@ static void test_address(const struct audit *audit, struct tls_host *host, const
 {
 	const struct address *relay = find_relay(audit, address);
 	bool is_ipv4 = address->length == ADDRESS_V4_BYTES;
-	bool needs_certificate = host->is_in_policy && relay != NULL && is_ipv4;
+	bool needs_certificate = is_ipv4 && is_sts_host(audit, host->name) &&
+	                         (relay != NULL || (host->certificate == CERTIFICATE_UNTESTED &&
+	                                                   has_mx_record(audit, host->name)));
 	enum dane_check result = DANE_CHECK_NOT_RUN;
 	struct reason reason = NO_REASON;
 	struct smtp_session session;
 
 	if (!needs_certificate && (records == NULL || !host->is_mx))
 		return;
+	if (needs_certificate && relay != NULL)
+		host->relay = *address;
 	if (start_tls(audit, &session, relay != NULL ? relay : address, host->name, &reason)) {
-		if (needs_certificate && certificate_is_trusted(session.tls, host->name))
-			host->certified_relay = *address;
+		if (needs_certificate)
+			note_certificate(host, certificate_is_trusted(session.tls, host->name));
 		if (records != NULL)
 			result = certificate_check_dane(
 			        session.tls, host->name, audit->request->zone, records, &reason);
 	} else if (reason.failure == FAILURE_NO_STARTTLS &&
 	           (relay != NULL || dns_address_is_ours(audit->client.settings, address))) {
 		result = DANE_CHECK_FAILED; /* on other paths, our own provider may have stripped STARTTLS */
+		if (needs_certificate)
+			note_certificate(host, false);
 	}
 	smtp_close(&session);
 	/* Many machines have no IPv6 route, so an IPv6 address counts only if it answers. */
@@ -221,21 +265,20 @@ static void test_address(const struct audit *audit, struct tls_host *host, const
 		note_dane(host, result, reason);
 }
 
-static void test_host(void *context, unsigned index)
+static void test_host(const struct audit *audit, struct tls_host *host)
 {
-	const struct audit *audit = context;
-	struct tls_host *host = &audit->found->hosts[index];
 	struct dns_client client = audit->client;
 	struct dns_server server = {.address_count = 0};
 	const ldns_rr_list *records = NULL;
-	ldns_pkt *response;
+	ldns_pkt *response = NULL;
 
 	if (!dns_name_is_host(host->name))
 		return;
-	response = audit->may_be_signed ? look_up_tlsa(audit, &client, host) : NULL;
+	if (audit->may_be_signed && (host->is_mx || host->is_in_policy))
+		response = look_up_tlsa(audit, &client, host);
 	if (host->tlsa.status == TLSA_VALIDATED)
 		records = ldns_pkt_answer(response);
-	if (records != NULL || host->is_in_policy)
+	if (records != NULL || is_sts_host(audit, host->name))
 		server = dns_find_host(&client, host->name);
 	for (unsigned i = 0; i < server.address_count; i++) {
 		/* Whoever controls the host's DNS must not make us connect to the LAN or the VPN. */
@@ -247,12 +290,95 @@ static void test_host(void *context, unsigned index)
 	ldns_pkt_free(response);
 }
 
+/* --- Relays that the policy could list --- */
+
+static bool resolves_to(struct dns_client client, const char *name, const struct address *address)
+{
+	struct dns_server server = dns_find_host(&client, name);
+
+	for (unsigned i = 0; i < server.address_count; i++) {
+		if (address_compare(&server.addresses[i], address) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Looks for a name that points to `relay` and for which it has a CA's certificate. */
+static void test_relay(const struct audit *audit, const struct tls_relay *relay, struct tls_host *found)
+{
+	bool is_in_pool = relay->host[0] != '\0';
+	struct domain_name names[CERTIFICATE_NAMES_MAX];
+	struct smtp_session session;
+	unsigned count = 0;
+
+	if (start_tls(audit, &session, &relay->vpn, is_in_pool ? relay->host : NULL, &found->reason)) {
+		found->certificate = CERTIFICATE_INVALID;
+		count = certificate_names(session.tls, names, CERTIFICATE_NAMES_MAX);
+	}
+	for (unsigned i = 0; i < count && found->certificate != CERTIFICATE_VALID; i++) {
+		const char *name = names[i].text;
+
+		if (certificate_is_trusted(session.tls, name) &&
+		        (is_in_pool ? strcmp(name, relay->host) == 0
+		                    : resolves_to(audit->client, name, &relay->public4))) {
+			*found = (struct tls_host){.relay = relay->public4, .certificate = CERTIFICATE_VALID};
+			memcpy(found->name, name, sizeof found->name);
+		}
+	}
+	smtp_close(&session);
+}
+
+/* Adds the result of test_relay(), unless the relay already has a usable name. */
+static void add_relay(struct tls_audit *tls, const struct tls_host *relay)
+{
+	struct tls_host *host;
+
+	tls->has_tested_relay |= relay->certificate != CERTIFICATE_UNTESTED;
+	if (relay->certificate != CERTIFICATE_VALID || tls_audit_find_host(tls, relay->name) != NULL)
+		return;
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (tls->hosts[i].certificate == CERTIFICATE_VALID &&
+		        address_compare(&tls->hosts[i].relay, &relay->relay) == 0)
+			return;
+	}
+	host = add_host(tls, relay->name);
+	if (host != NULL)
+		*host = *relay;
+}
+
+/* --- The audit --- */
+
+static void add_sts_mx_hosts(const struct audit *audit, const struct audited_server *server)
+{
+	for (unsigned i = 0; i < server->record_count; i++) {
+		const char *name = server->records[i].host;
+
+		if (dns_name_is_host(name) && is_sts_host(audit, name))
+			add_host(audit->found, name);
+	}
+}
+
+/* Tests host `index`. The indexes after the hosts are the relays. */
+static void run_test(void *context, unsigned index)
+{
+	struct audit *audit = context;
+	unsigned host_count = audit->found->host_count;
+
+	if (index < host_count)
+		test_host(audit, &audit->found->hosts[index]);
+	else
+		test_relay(audit, &audit->request->tls.relays[index - host_count],
+		        &audit->relays[index - host_count]);
+}
+
 void tls_audit_run(struct dns_client client, const char *helo_name, const struct job_request *request,
         struct domain_audit *found)
 {
-	struct audit audit = {
-	        client, helo_name, request, found->security != DELEGATION_UNSIGNED, &found->tls};
+	struct audit audit = {client, helo_name, request, found, found->security != DELEGATION_UNSIGNED,
+	        .found = &found->tls};
+	unsigned relay_count = request->tls.sts_scope != STS_SCOPE_NONE ? request->tls.relay_count : 0;
 
+	found->tls.sts_scope = request->tls.sts_scope;
 	audit.client.deadline_ms = blocking_now_ms() + AUDIT_TIMEOUT_MS;
 	for (unsigned i = 0; i < found->host_count && audit.may_be_signed; i++) {
 		struct tls_host *host = dns_name_is_host(found->hosts[i].name)
@@ -262,7 +388,11 @@ void tls_audit_run(struct dns_client client, const char *helo_name, const struct
 		if (host != NULL)
 			host->is_mx = true;
 	}
-	if (request->tls.has_sts_record)
+	if (request->tls.sts_scope == STS_SCOPE_POLICY)
 		fetch_policy(&found->tls, request->zone);
-	parallel_for(found->tls.host_count, test_host, &audit);
+	for (unsigned i = 0; i < found->server_count; i++)
+		add_sts_mx_hosts(&audit, &found->servers[i]);
+	parallel_for(found->tls.host_count + relay_count, run_test, &audit);
+	for (unsigned i = 0; i < relay_count; i++)
+		add_relay(&found->tls, &audit.relays[i]);
 }

@@ -188,10 +188,11 @@ static void print_finished_tests(const json_t *tests, const json_t *others)
 	}
 }
 
-/* Starts all tests and waits until they finish or time out. Same return convention as query_fetch(). */
-static enum exit_status run_tests(const struct cli *cli, bool shows_progress, json_t **view)
+/* Starts all tests with `command` and waits for them. Same return convention as query_fetch(). */
+static enum exit_status run_tests(
+        const struct cli *cli, const char *command, bool shows_progress, json_t **view)
 {
-	enum exit_status status = query_fetch(cli, "check", 0, NULL, view);
+	enum exit_status status = query_fetch(cli, command, 0, NULL, view);
 
 	if (status != EXIT_OK)
 		return status;
@@ -229,7 +230,7 @@ enum exit_status command_check(struct cli *cli)
 		return status;
 	json_decref(view);
 	relay_stamp_forget(&cli->paths);
-	status = run_tests(cli, !cli->is_json, &view);
+	status = run_tests(cli, "check", !cli->is_json, &view);
 	if (status != EXIT_OK)
 		return status;
 	is_fresh = json_array_size(pending_tests(view)) == 0;
@@ -284,7 +285,7 @@ void status_show_next_step(const struct cli *cli)
 {
 	json_t *view;
 
-	if (run_tests(cli, false, &view) != EXIT_OK)
+	if (run_tests(cli, "check", false, &view) != EXIT_OK)
 		return;
 	json_decref(view);
 	wait_for(cli, has_settled, SETTLE_WAIT_S);
@@ -307,6 +308,17 @@ enum exit_status command_next_step(struct cli *cli)
 
 /* --- doctor --- */
 
+static bool uses_mta_sts(const json_t *view)
+{
+	const json_t *domains = json_object_get(view, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		if (field_object(json_array_get(domains, i), "mta_sts") != NULL)
+			return true;
+	}
+	return false;
+}
+
 enum exit_status command_doctor(struct cli *cli)
 {
 	enum facts_depth depth = cli_option(cli, "--mta-sts") != NULL ? FACTS_OFFER_MTA_STS : FACTS_ALL;
@@ -316,6 +328,12 @@ enum exit_status command_doctor(struct cli *cli)
 	if (client_call(cli, "status", 0, NULL, &view) != EXIT_OK || !json_is_object(view)) {
 		json_decref(view);
 		view = NULL; /* the system checks will report that meshd is down */
+	} else if (depth == FACTS_OFFER_MTA_STS || uses_mta_sts(view)) {
+		json_decref(view); /* the operator may have just edited the policy */
+		status = run_tests(
+		        cli, depth == FACTS_OFFER_MTA_STS ? "check-mta-sts" : "check", false, &view);
+		if (status != EXIT_OK)
+			return status;
 	}
 	facts = facts_gather(cli, view, depth, true);
 	if (facts == NULL) {

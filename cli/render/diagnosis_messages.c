@@ -20,6 +20,9 @@ static const char unused_relays_impact[] =
 const char dns_remedy[] = N_("To see what to change in DNS, run:\n"
                              "  meshctl dns");
 
+const char sts_remedy[] = N_("To check the policy and see what to change, run:\n"
+                             "  meshctl doctor");
+
 static const char proxied_remedy[] =
         N_("In the DNS settings for {domain}, find the MX host with preference {preference} and switch its A "
            "and AAAA records from \"Proxied\" to \"DNS only\". If a website needs the proxy on that name, "
@@ -830,18 +833,7 @@ const struct message_template diagnosis_templates[] = {
                 .text = N_("{domain} has an MTA-STS policy, so senders such as Gmail deliver only to the "
                            "hosts listed in it."),
                 .caveat = dane_caveat,
-                .impact = N_("For now, your mail arrives as before."),
-                .remedy = N_("To check the policy and see what to change, run:\n"
-                             "  meshctl doctor"),
-        },
-        {
-                .code = "mx_sts_uncovered",
-                .headline = N_("the MTA-STS policy for {domain} may be blocking your mail"),
-                .text = N_("{domain} has an MTA-STS policy, but its only MX host cannot have a certificate. "
-                           "If the mode is \"enforce\", senders such as Gmail cannot deliver to you. If it "
-                           "is \"none\", delete the TXT record _mta-sts.{domain} once max_age has passed."),
-                .remedy = N_("To check the policy and see what to change, run:\n"
-                             "  meshctl doctor"),
+                .remedy = sts_remedy,
         },
         {
                 .code = "mx_host_harmful",

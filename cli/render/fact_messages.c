@@ -122,6 +122,11 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "mta_sts_step",
+                .detail = "certificate",
+                .text = N_("MTA-STS requires a valid CA certificate on each MX host for {domain}."),
+        },
+        {
+                .code = "mta_sts_step",
                 .detail = "no_certificate",
                 .text = N_("{domain} has an MTA-STS policy, but none of your relays has a valid certificate. "
                            "Senders that enforce the policy, such as Gmail, cannot use them. Keep your old "
@@ -142,7 +147,7 @@ const struct message_template fact_templates[] = {
         {
                 .code = "mta_sts_step",
                 .detail = "too_few_certificates",
-                .text = N_("MTA-STS for {domain} needs {least} relays with a valid certificate."),
+                .text = N_("MTA-STS for {domain} needs two relays with a valid certificate."),
         },
         {
                 .code = "exit_without_dane",

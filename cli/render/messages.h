@@ -79,6 +79,9 @@ extern const char local_relay_remedy[];
 /* The remedy for a wrong or missing DNS record. Only `meshctl dns` prints a domain's records. */
 extern const char dns_remedy[];
 
+/* The remedy for any problem with an MTA-STS policy. */
+extern const char sts_remedy[];
+
 /* Defined in *_messages.c. Each table ends with a NULL code. */
 extern const struct message_template diagnosis_templates[], warning_templates[], fact_templates[];
 

@@ -691,6 +691,51 @@ const struct message_template warning_templates[] = {
                              "  meshctl dns"),
         },
         {
+                .code = "mx_sts_uncovered",
+                .headline = N_("the MTA-STS policy for {domain} may be blocking your mail"),
+                .text = N_("The policy does not list your MX host {host}. Senders that enforce MTA-STS, such "
+                           "as Gmail, cannot deliver to that host."),
+                .remedy = sts_remedy,
+        },
+        {
+                .code = "mx_sts_uncovered",
+                .detail = "certificate",
+                .headline = N_("an MX host for {domain} has no valid certificate"),
+                .text = N_("Your MX host {host} has no valid certificate for that name. Senders that enforce "
+                           "MTA-STS, such as Gmail, cannot deliver to that host."),
+        },
+        {
+                .code = "mx_sts_uncovered",
+                .detail = "only_mx",
+                .text = N_("Your only MX host, {host}, cannot have a CA certificate. Senders that enforce "
+                           "MTA-STS, such as Gmail, cannot deliver to you."),
+        },
+        {
+                .code = "mx_sts_former_relay",
+                .headline = N_("the MTA-STS policy for {domain} lists an unsafe name"),
+                .text = N_("The policy still lists {host}. Another member could take over that name and "
+                           "impersonate your MX."),
+                .remedy = sts_remedy,
+        },
+        {
+                .code = "mx_sts_former_relay",
+                .detail = "wildcard",
+                .text = N_("The policy lists *.{host}, so any member could impersonate your MX."),
+        },
+        {
+                .code = "mx_sts_unreadable",
+                .headline = N_("cannot read the MTA-STS policy for {domain}"),
+                .text = N_("{domain} announces an MTA-STS policy that cannot be read. Senders may still "
+                           "enforce a cached copy."),
+                .quote = N_("The response begins:"),
+                .remedy = sts_remedy,
+        },
+        {
+                .code = "mx_sts_unreadable",
+                .detail = "no_curl",
+                .text = N_("MTA-STS for {domain} cannot be checked until you install curl on this machine."),
+        },
+        {
                 .code = "tlsa_former_relay",
                 .headline = N_("{domain} still has a former relay's TLSA record"),
                 .text = N_("The TLSA records for {host} still include the key of your former relay at "

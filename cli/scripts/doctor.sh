@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# doctor.sh quick|all|offer-mta-sts <STATUS: prints a JSON array of facts about this machine that meshd cannot
+# doctor.sh quick|all <STATUS: prints a JSON array of facts about this machine that meshd cannot
 # see. Changes nothing. STATUS is meshd's reply to `status`, or "null" if meshd is not responding. cli/facts.c
 # runs this script, and proto/health/findings.def defines the facts.
 #

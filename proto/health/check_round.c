@@ -23,6 +23,20 @@ static bool server_is_pending(const struct progress *progress)
 	return ingress_monitor_awaits_probe(progress->inputs->ingress);
 }
 
+/* If the round discovers an MTA-STS record, it takes a second audit to fetch the policy. */
+static bool policy_is_pending(const struct progress *progress)
+{
+	const struct domain_auditor *auditor = progress->inputs->auditor;
+
+	for (unsigned i = 0; i < auditor->count; i++) {
+		const struct audited_domain *entry = &auditor->list[i];
+
+		if (entry->mx.has_sts_record != (entry->audit.tls.sts_scope == STS_SCOPE_POLICY))
+			return task_is_busy(progress->ctx, JOB_DOMAIN_AUDIT);
+	}
+	return false;
+}
+
 /* Returns true if a domain has a diagnosis that a relay's next report or delivery attempt could clear. */
 static bool depends_on_a_report(const struct path_checks *checks)
 {
@@ -81,7 +95,7 @@ static const struct {
 	bool (*is_pending)(const struct progress *progress); /* extra condition to wait for, or NULL */
 } tests[CHECK_TESTS] = {
         [TEST_SERVER] = {"server", LANE_THIS_MACHINE, server_is_pending},
-        [TEST_DNS] = {"dns", LANE_NAME_SERVERS, NULL},
+        [TEST_DNS] = {"dns", LANE_NAME_SERVERS, policy_is_pending},
         [TEST_RELAYS] = {"relays", LANE_RELAYS, relays_are_pending},
         [TEST_HOMES] = {"homes", LANE_HOMES, NULL},
 };

@@ -43,15 +43,6 @@ struct finding mx_guard_before_change(
 	return plain_finding(FINDING_NONE);
 }
 
-/* Returns true if the first label of `host` ends in "-KEY8" for `key` (SPEC 3.4). */
-static bool is_host_of(const char *host, const uint8_t key[KEY_SIZE])
-{
-	size_t length = strcspn(host, ".");
-
-	return length > KEY_SHORT_LENGTH && host[length - KEY_SHORT_LENGTH - 1] == '-' &&
-	       memcmp(host + length - KEY_SHORT_LENGTH, key_short_text(key).text, KEY_SHORT_LENGTH) == 0;
-}
-
 /*
  * Returns true if `host` is our relay host name or a friend's. It reads only the settings, so it also works
  * right after startup, before any card is known.
@@ -63,10 +54,10 @@ static bool is_trusted_host(const struct context *ctx, const char *host)
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const uint8_t *key = settings->friends[i].key;
 
-		if (is_host_of(host, key) && settings_blocked(settings, key) == NULL)
+		if (host_is_named_for(host, key) && settings_blocked(settings, key) == NULL)
 			return true;
 	}
-	return is_host_of(host, ctx->key);
+	return host_is_named_for(host, ctx->key);
 }
 
 /*
@@ -78,8 +69,9 @@ static bool is_harmful_host(const char *host, const struct relay_health *relays,
 	for (unsigned i = 0; i < count; i++) {
 		const struct canary_failure *failure = relays[i].failure;
 
-		if (is_host_of(host, relays[i].relay->key) && relays[i].evidence.state == EVIDENCE_BROKEN &&
-		        relays[i].decision.is_excluded && failure != NULL)
+		if (host_is_named_for(host, relays[i].relay->key) &&
+		        relays[i].evidence.state == EVIDENCE_BROKEN && relays[i].decision.is_excluded &&
+		        failure != NULL)
 			return failure->outcome == CANARY_REFUSED || failure->outcome == CANARY_ACCEPTED;
 	}
 	return false;
@@ -105,8 +97,6 @@ struct finding mx_guard_after_change(const struct context *ctx, const struct mem
 {
 	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);
 
-	if (mx->sts == STS_RECORD_PRESENT && mx->record_count == 1)
-		diagnosis = finding_make(FINDING_MX_STS_UNCOVERED, NULL, NULL);
 	for (unsigned i = 0; i < mx->pool_record_count; i++) {
 		const struct mx_record *record = &mx->pool_records[i];
 		struct finding finding = classify_pool_host(ctx, members, record->host, relays, relay_count);

@@ -11,14 +11,14 @@ bool mx_tls_uses_dane(const struct health_inputs *inputs, const char *domain)
 /* --- MTA-STS --- */
 
 /* A broken relay gets no MX record of its own, because we could not withdraw that record. */
-static bool is_working_relay(
-        const struct context *ctx, const struct health_inputs *inputs, const struct address *address)
+bool mx_tls_is_certified_relay(
+        const struct context *ctx, const struct health_inputs *inputs, const struct tls_host *host)
 {
 	struct relay_health relays[CARD_SELECTED_MAX];
 	unsigned count = relay_health_list(ctx, inputs, relays);
 
-	for (unsigned i = 0; i < count; i++) {
-		if (health_has_address(relays[i].relay, address))
+	for (unsigned i = 0; i < count && host->certificate == CERTIFICATE_VALID; i++) {
+		if (host->relay.length > 0 && health_has_address(relays[i].relay, &host->relay))
 			return relays[i].evidence.state != EVIDENCE_BROKEN &&
 			       !relays[i].relay->beacon.draining;
 	}
@@ -30,8 +30,8 @@ enum sts_host mx_tls_judge_host(const struct context *ctx, const struct health_i
 {
 	enum sts_mode mode = entry->audit.tls.sts_mode;
 
-	if ((mode != STS_MODE_TESTING && mode != STS_MODE_ENFORCE) || host->certified_relay.length == 0 ||
-	        !is_working_relay(ctx, inputs, &host->certified_relay))
+	if ((mode != STS_MODE_TESTING && mode != STS_MODE_ENFORCE) || !host->is_in_policy ||
+	        !mx_tls_is_certified_relay(ctx, inputs, host))
 		return STS_HOST_UNUSABLE;
 	/* A pool publishes its own TLSA records, and mx_guard.h waits until it is signed. */
 	if (host->is_mx || host->dane == DANE_CHECK_PASSED ||
@@ -77,11 +77,9 @@ bool mx_tls_policy_omits(const struct tls_audit *tls, const char *name)
 
 bool mx_tls_fails_dane(const struct tls_audit *tls, const char *name)
 {
-	for (unsigned i = 0; i < tls->host_count; i++) {
-		if (strcmp(tls->hosts[i].name, name) == 0)
-			return tls->hosts[i].dane == DANE_CHECK_FAILED;
-	}
-	return false;
+	const struct tls_host *host = tls_audit_find_host(tls, name);
+
+	return host != NULL && host->dane == DANE_CHECK_FAILED;
 }
 
 const struct published_pin *mx_tls_former_relay(

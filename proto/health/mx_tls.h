@@ -15,6 +15,10 @@ bool mx_tls_uses_dane(const struct health_inputs *inputs, const char *domain);
 /* Returns true if senders that check DANE reject the host `name` at one of its addresses. */
 bool mx_tls_fails_dane(const struct tls_audit *tls, const char *name);
 
+/* Returns true if `host` is one of our working relays, and has a CA's certificate for that name. */
+bool mx_tls_is_certified_relay(
+        const struct context *ctx, const struct health_inputs *inputs, const struct tls_host *host);
+
 enum sts_host {
 	STS_HOST_UNUSABLE,   /* not in the policy, or not a working relay with a valid certificate */
 	STS_HOST_NEEDS_TLSA, /* an MX record for it would break or end the domain's DANE */

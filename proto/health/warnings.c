@@ -13,6 +13,7 @@
 #include "proto/health/home_findings.h"
 #include "proto/health/local_port.h"
 #include "proto/health/lost_relays.h"
+#include "proto/health/mta_sts.h"
 #include "proto/health/mx_tls.h"
 #include "proto/health/outbound.h"
 #include "proto/health/pool_warnings.h"
@@ -702,6 +703,7 @@ void warnings_run(struct warnings *warnings, struct context *ctx, const struct h
 	check_domain_dns(&scan);
 	static_mx_warnings_add(&scan);
 	mx_tls_warnings_add(&scan);
+	mta_sts_warnings_add(&scan);
 	pool_warnings_add(&scan);
 	dnssec_warnings_add(&scan);
 	check_friends(&scan);

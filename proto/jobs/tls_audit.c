@@ -22,11 +22,18 @@ static const struct field relay_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public4, 0),
         FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public6, 0),
         FIELD(FIELD_ADDRESS, struct tls_relay, vpn, 0),
+        FIELD(FIELD_STRING, struct tls_relay, host, 0),
 };
 static const struct schema relay_schema = {SCHEMA(struct tls_relay, relay_fields)};
 
+static const char *const sts_scopes[STS_SCOPES] = {
+        [STS_SCOPE_NONE] = "none",
+        [STS_SCOPE_CERTIFICATES] = "certificates",
+        [STS_SCOPE_POLICY] = "policy",
+};
+
 static const struct field request_fields[] = {
-        FLAG_FIELD(struct tls_audit_request, has_sts_record),
+        KEYWORD_FIELD(struct tls_audit_request, sts_scope, sts_scopes),
         ARRAY_FIELD(struct tls_audit_request, relays, relay_count, CARD_SELECTED_MAX, &relay_schema),
 };
 const struct schema tls_audit_request_schema = {SCHEMA(struct tls_audit_request, request_fields)};
@@ -38,11 +45,18 @@ static const char *const dane_checks[DANE_CHECKS] = {
         [DANE_CHECK_FAILED] = "failed",
 };
 
+static const char *const certificate_checks[CERTIFICATE_CHECKS] = {
+        [CERTIFICATE_UNTESTED] = "untested",
+        [CERTIFICATE_VALID] = "valid",
+        [CERTIFICATE_INVALID] = "invalid",
+};
+
 static const struct field host_fields[] = {
         FIELD(FIELD_STRING, struct tls_host, name, 0),
         FLAG_FIELD(struct tls_host, is_mx),
         FLAG_FIELD(struct tls_host, is_in_policy),
-        FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_host, certified_relay, 0),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_host, relay, 0),
+        KEYWORD_FIELD(struct tls_host, certificate, certificate_checks),
         RECORD_FIELD(struct tls_host, tlsa, &tlsa_set_schema),
         KEYWORD_FIELD(struct tls_host, dane, dane_checks),
         REASON_FIELD(struct tls_host, reason),
@@ -58,10 +72,23 @@ const char *const sts_mode_keywords[STS_MODES] = {
 
 static const struct field audit_fields[] = {
         KEYWORD_FIELD(struct tls_audit, sts_mode, sts_mode_keywords),
+        REASON_FIELD(struct tls_audit, sts_reason),
+        KEYWORD_FIELD(struct tls_audit, sts_scope, sts_scopes),
+        FLAG_FIELD(struct tls_audit, lacks_curl),
+        FLAG_FIELD(struct tls_audit, has_tested_relay),
         LIST_FIELD(struct tls_audit, hosts, host_count, TLS_HOSTS_MAX, &host_schema),
         FIELD(FIELD_UINT, struct tls_audit, max_age_s, UINT32_MAX, .is_appended = true),
 };
 const struct schema tls_audit_schema = {SCHEMA(struct tls_audit, audit_fields)};
+
+const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const char *name)
+{
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		if (strcmp(tls->hosts[i].name, name) == 0)
+			return &tls->hosts[i];
+	}
+	return NULL;
+}
 
 bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
 {

@@ -42,13 +42,22 @@ struct tlsa_text {
 /* Formats the record. If `pin` is NULL, the value is "". */
 struct tlsa_text tlsa_text(const char *host, const uint8_t *pin);
 
-/* A friend's relay. We test it over the VPN, since many homes cannot connect to port 25 on the Internet. */
+/* One of our relays. We test it over the VPN, since many homes cannot connect to port 25 on the Internet. */
 struct tls_relay {
 	struct address public4, public6, vpn;
+	char host[DOMAIN_LENGTH_MAX + 1]; /* its host name in the pool; "" to find one in its certificate */
+};
+
+/* How much of MTA-STS an audit covers. */
+enum sts_scope {
+	STS_SCOPE_NONE,
+	STS_SCOPE_CERTIFICATES, /* those of the MX hosts and relays, so that we can offer a policy */
+	STS_SCOPE_POLICY,       /* the domain announces a policy, which is fetched too */
+	STS_SCOPES
 };
 
 struct tls_audit_request {
-	bool has_sts_record; /* fetch the MTA-STS policy */
+	enum sts_scope sts_scope;
 	struct tls_relay relays[CARD_SELECTED_MAX];
 	unsigned relay_count;
 };
@@ -62,15 +71,19 @@ enum dane_check {
 	DANE_CHECKS
 };
 
+/* Whether a host has a CA's certificate for its name. In ascending precedence, like enum dane_check. */
+enum certificate_check { CERTIFICATE_UNTESTED, CERTIFICATE_VALID, CERTIFICATE_INVALID, CERTIFICATE_CHECKS };
+
 /*
- * An entry in the MTA-STS policy, or an MX host of a signed domain outside the pools. Our static MX is tested
- * only if it has TLSA records that static_mx.h cannot compare with the relays' keys.
+ * An entry in the MTA-STS policy, an MX host, or a name for which one of our relays has a certificate. Our
+ * static MX is tested only if it has TLSA records that static_mx.h cannot compare with the relays' keys.
  */
 struct tls_host {
 	char name[DOMAIN_LENGTH_MAX + 1]; /* may start with "*." if `is_in_policy`; then nothing is tested */
-	bool is_mx, is_in_policy;
-	/* If `is_in_policy`: the IPv4 address of our relay, if it has a CA's certificate for this name. */
-	struct address certified_relay;
+	bool is_mx;                       /* an MX host of a signed domain, outside the pools */
+	bool is_in_policy;                /* listed under exactly this name */
+	struct address relay;             /* its IPv4 address, if that belongs to one of our relays */
+	enum certificate_check certificate; /* this and `relay` are zero with STS_SCOPE_NONE */
 	struct tlsa_set tlsa;
 	enum dane_check dane;
 	struct reason reason; /* why `dane` failed or was not run */
@@ -79,11 +92,18 @@ struct tls_host {
 enum sts_mode { STS_MODE_UNKNOWN, STS_MODE_NONE, STS_MODE_TESTING, STS_MODE_ENFORCE, STS_MODES };
 
 struct tls_audit {
-	enum sts_mode sts_mode; /* STS_MODE_UNKNOWN if there is no policy, or it is unreadable */
-	struct tls_host *hosts; /* owned */
+	enum sts_mode sts_mode;   /* STS_MODE_UNKNOWN if there is no policy, or it is unreadable */
+	struct reason sts_reason; /* if it is unreadable: curl's error, or the first line of the response */
+	enum sts_scope sts_scope; /* as requested */
+	bool lacks_curl;          /* the policy is unreadable because curl could not be started */
+	bool has_tested_relay;    /* at least one relay presented a certificate */
+	struct tls_host *hosts;   /* owned */
 	unsigned host_count;
 	uint32_t max_age_s; /* how long senders may cache the policy */
 };
+
+/* Returns the host called `name`, or NULL. */
+const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const char *name);
 
 extern const char *const sts_mode_keywords[STS_MODES];
 extern const struct schema tlsa_set_schema, tls_audit_request_schema, tls_audit_schema;

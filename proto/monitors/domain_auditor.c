@@ -7,10 +7,14 @@
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
+enum { STS_OFFER_MS = 180 * 1000 }; /* outlasts `meshctl doctor` */
+
 void domain_auditor_fini(struct domain_auditor *auditor)
 {
-	for (unsigned i = 0; i < auditor->count; i++)
+	for (unsigned i = 0; i < auditor->count; i++) {
 		record_fini(&domain_audit_schema, &auditor->list[i].audit);
+		record_fini(&tls_audit_schema, &auditor->list[i].last_policy);
+	}
 	free(auditor->list);
 	*auditor = (struct domain_auditor){.count = 0};
 }
@@ -57,9 +61,11 @@ static void apply_settings(struct domain_auditor *auditor, const struct context 
 			continue;
 		list[i] = *known;
 		known->audit = (struct domain_audit){.server_count = 0};
+		known->last_policy = (struct tls_audit){.host_count = 0};
 	}
 	domain_auditor_fini(auditor);
-	*auditor = (struct domain_auditor){list, settings->domain_count, ctx->settings_generation};
+	*auditor = (struct domain_auditor){
+	        list, settings->domain_count, .settings_generation = ctx->settings_generation};
 }
 
 /* Makes the audit due immediately if the MX monitor's result for the domain has changed. */
@@ -91,20 +97,47 @@ void domain_auditor_run(
 	}
 }
 
-struct tls_audit_request domain_auditor_tls_request(
+void domain_auditor_offer_sts(struct domain_auditor *auditor, int64_t now_ms)
+{
+	auditor->offers_until_ms = now_ms + STS_OFFER_MS;
+}
+
+enum sts_scope domain_auditor_sts_scope(
+        const struct domain_auditor *auditor, const struct context *ctx, const struct mx_status *mx)
+{
+	if (mx != NULL && mx->sts == STS_RECORD_PRESENT)
+		return STS_SCOPE_POLICY;
+	return ctx->now.mono_ms < auditor->offers_until_ms ? STS_SCOPE_CERTIFICATES : STS_SCOPE_NONE;
+}
+
+static void add_relay(
+        struct tls_audit_request *request, const struct settings *settings, const struct member *member)
+{
+	const struct friend *friend = settings_friend(settings, member->key);
+	struct tls_relay relay = {member->public[FAMILY_IPV4], member->public[FAMILY_IPV6],
+	        friend != NULL ? friend->endpoint.address : settings->vpn.address, ""};
+	char label[HOST_LABEL_BYTES];
+
+	if (settings->pool_count > 0 &&
+	        host_label(member->card.name, strlen(member->card.name), member->key, label) == RESULT_OK &&
+	        snprintf(relay.host, sizeof relay.host, "%s.%s", label, settings->pools[0].text) >
+	                DOMAIN_LENGTH_MAX)
+		relay.host[0] = '\0';
+	if (friend != NULL || member_is_self(member))
+		request->relays[request->relay_count++] = relay;
+}
+
+struct tls_audit_request domain_auditor_tls_request(const struct domain_auditor *auditor,
         const struct context *ctx, const struct members *members, const struct mx_status *mx)
 {
-	struct tls_audit_request request = {.has_sts_record = mx != NULL && mx->sts == STS_RECORD_PRESENT};
+	struct tls_audit_request request = {.sts_scope = domain_auditor_sts_scope(auditor, ctx, mx)};
 	struct bytes selected = members->self->card.selected;
 
 	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
 		const struct member *relay = members_find16(members, selected.data + offset);
-		const struct friend *friend =
-		        relay != NULL ? settings_friend(ctx->settings, relay->key) : NULL;
 
-		if (friend != NULL)
-			request.relays[request.relay_count++] = (struct tls_relay){relay->public[FAMILY_IPV4],
-			        relay->public[FAMILY_IPV6], friend->endpoint.address};
+		if (relay != NULL)
+			add_relay(&request, ctx->settings, relay);
 	}
 	return request;
 }
@@ -134,6 +167,31 @@ static void note_new_pins(struct audited_domain *entry, const struct audited_hos
 	}
 }
 
+/* Keeps a certificate invalid while its relay is unreachable, since that is no evidence of a fix. */
+static void keep_invalid_certificates(struct tls_audit *tls, const struct tls_audit *before)
+{
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		struct tls_host *host = &tls->hosts[i];
+		const struct tls_host *known = tls_audit_find_host(before, host->name);
+
+		if (host->certificate == CERTIFICATE_UNTESTED && host->relay.length > 0 && known != NULL &&
+		        known->certificate == CERTIFICATE_INVALID)
+			host->certificate = CERTIFICATE_INVALID;
+	}
+}
+
+static void update_last_policy(struct audited_domain *entry, int64_t now_ms)
+{
+	const struct tls_audit *tls = &entry->audit.tls;
+
+	if (tls->sts_mode == STS_MODE_UNKNOWN && entry->mx.has_sts_record &&
+	        now_ms < entry->policy_expires_ms)
+		return;
+	record_fini(&tls_audit_schema, &entry->last_policy);
+	record_copy(&tls_audit_schema, &entry->last_policy, tls);
+	entry->policy_expires_ms = now_ms + (int64_t)tls->max_age_s * 1000;
+}
+
 bool domain_auditor_on_result(struct domain_auditor *auditor, const struct context *ctx, const char *domain,
         const struct job_result *result)
 {
@@ -143,6 +201,8 @@ bool domain_auditor_on_result(struct domain_auditor *auditor, const struct conte
 		note_new_pins(entry, &result->domain_audit.hosts[i], ctx->now.mono_ms);
 	record_fini(&domain_audit_schema, &entry->audit);
 	record_copy(&domain_audit_schema, &entry->audit, &result->domain_audit);
+	keep_invalid_certificates(&entry->audit.tls, &entry->last_policy);
+	update_last_policy(entry, ctx->now.mono_ms);
 	entry->audited_ms = result->error == JOB_OK ? max_ms(ctx->now.mono_ms, 1) : 0;
 	entry->reason = result->reason;
 	return has_answer(&entry->audit);

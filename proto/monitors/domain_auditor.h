@@ -29,6 +29,9 @@ struct audited_domain {
 	struct reason reason; /* why the last job failed; else "" */
 	/* Until then, resolvers may have cached TLSA records that lack the newest pin (monotonic). */
 	int64_t pins_cached_until_ms;
+	/* The last audit that read the MTA-STS policy, which senders cache. */
+	struct tls_audit last_policy;
+	int64_t policy_expires_ms; /* when its max_age has passed (monotonic) */
 
 	struct mx_summary mx; /* as of the latest domain_auditor_run() */
 };
@@ -38,6 +41,7 @@ struct domain_auditor {
 	struct audited_domain *list; /* sorted by domain */
 	unsigned count;
 	unsigned settings_generation; /* settings that `list` was built from */
+	int64_t offers_until_ms;      /* until then, domains without a policy are offered one (monotonic) */
 };
 
 /* Frees all results. */
@@ -54,8 +58,15 @@ bool domain_auditor_lists(
 void domain_auditor_run(
         struct domain_auditor *auditor, const struct context *ctx, const struct mx_monitor *mx_monitor);
 
+/* Makes the audits of the next few minutes test what a first MTA-STS policy could list. */
+void domain_auditor_offer_sts(struct domain_auditor *auditor, int64_t now_ms);
+
+/* Returns how much of MTA-STS to audit for the domain of `mx`, which may be NULL. */
+enum sts_scope domain_auditor_sts_scope(
+        const struct domain_auditor *auditor, const struct context *ctx, const struct mx_status *mx);
+
 /* Returns the TLS part of the request to audit the domain of `mx`, which may be NULL. */
-struct tls_audit_request domain_auditor_tls_request(
+struct tls_audit_request domain_auditor_tls_request(const struct domain_auditor *auditor,
         const struct context *ctx, const struct members *members, const struct mx_status *mx);
 
 /* Stores the audit of `domain`. Returns false if no name server answered or a static MX has no address. */

@@ -191,6 +191,13 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
     ]
 
 
+def test_missing_curl_is_not_blamed_on_the_web_server(net, job, monkeypatch):
+    configure()
+    host(net, {ONE: f"@ MX 10 {MEMBER_NAME}."})
+    monkeypatch.setenv("PATH", "/nonexistent")
+    assert job("domain-audit", zone=DOMAIN, tls={"sts_scope": "policy", "relays": []})["tls"]["lacks_curl"]
+
+
 def test_missing_starttls_fails_dane_only_on_this_server(net, audit):
     """On the path to another host, our own provider may have stripped it."""
     key, records = Key(), ""

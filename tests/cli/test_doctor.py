@@ -74,8 +74,6 @@ def test_lists_failures_before_skipped_checks(doctor):
         ("20-permissions", "find() { return 1; }"),
         ("25-meshd", "ss() { return 1; }"),
         ("40-setup", "relay=yes vpn_device=''"),
-        ("62-mta-sts", "domains=luz.example; mx_of() { :; }"),
-        ("62-mta-sts", """domains=luz.example; mx_of() { echo '{"status": "ok", "sts": "unknown"}'; }"""),
     ],
 )
 def test_tool_failure_is_reported_as_not_run(doctor, check, code):

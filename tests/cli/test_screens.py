@@ -447,7 +447,23 @@ def test_only_mta_sts_remedies_refer_to_doctor(render):
     answer = {**load("status"), "warnings": load("findings")}
     findings = json.loads(render("--json --explain status", answer))["warnings"]
     codes = {each["code"] for each in findings if refers_to_doctor(each["remedy"])}
-    assert codes == {"mx_sts_policy", "mx_sts_uncovered"}
+    assert codes == {"mx_sts_policy", "mx_sts_uncovered", "mx_sts_former_relay", "mx_sts_unreadable"}
+
+
+def test_doctor_reports_inconclusive_mta_sts_checks_and_sanitizes_the_policy(server, render):
+    def doctor(**plan):
+        status = load("status")
+        status["domains"][0]["mta_sts"] = {"is_offer": False, **plan}
+        return render("doctor", status)
+
+    set_facts(server)
+    for step in ("no_lookup", "blocked", "untested"):
+        assert "was not checked" in doctor(step=step)
+    assert "curl" in doctor(step="no_curl")
+    policy = {"mode": "enforce\n  EVIL", "max_age_s": 60, "mx": ["*.luz.example", "a\n  EVIL"]}
+    screen = doctor(step="policy", policy=policy)
+    assert "mx: *.luz.example\n" in screen and "EVIL" not in screen
+    assert "STSv1" not in doctor(step="offer", is_offer=True, policy=policy)
 
 
 def remedy_of(render, code, *options, finding=(), language="en", **status):

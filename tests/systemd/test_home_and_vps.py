@@ -276,7 +276,7 @@ def test_mta_sts_domain_works_without_pool(story):
         acme.trust(machine, certificate)
     command = re.search("meshctl config set certificate .*", output)[0]
     vps.type(command.replace("KEY_FILE CHAIN_FILE", "/etc/vps/key /etc/vps/cert"))
-    output = home.type_until("meshctl status", f"mx: {host}")
+    output = home.type_until("meshctl doctor", f"mx: {host}")
     assert not records_in(output)
     external.write(mta_sts.POLICY, mta_sts.policy_in(output))
 

@@ -2,6 +2,7 @@
 #include "agent/jobs/smtp/certificate.h"
 
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include "proto/util/assert.h"
 
@@ -46,6 +47,27 @@ bool certificate_is_trusted(const SSL *tls, const char *host)
 
 	SSL_free(verifier);
 	return is_trusted;
+}
+
+unsigned certificate_names(const SSL *tls, struct domain_name *names, unsigned max)
+{
+	GENERAL_NAMES *list =
+	        X509_get_ext_d2i(SSL_get0_peer_certificate(tls), NID_subject_alt_name, NULL, NULL);
+	unsigned count = 0;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(list) && count < max; i++) {
+		const GENERAL_NAME *entry = sk_GENERAL_NAME_value(list, i);
+
+		if (entry->type != GEN_DNS)
+			continue;
+		const char *name = (const char *)ASN1_STRING_get0_data(entry->d.dNSName);
+		int length = ASN1_STRING_length(entry->d.dNSName);
+
+		if (domain_check(name, (size_t)length) == RESULT_OK)
+			snprintf(names[count++].text, sizeof names->text, "%.*s", length, name);
+	}
+	GENERAL_NAMES_free(list);
+	return count;
 }
 
 static uint8_t parameter_of(const ldns_rr *record, size_t field)

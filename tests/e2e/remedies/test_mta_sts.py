@@ -63,7 +63,7 @@ def wait_for_doctor(community, name, code):
 
     def find():
         findings = doctor_findings(community, name, [f"doctor:{code}"])
-        found = [each for each in findings if re.search("mta_sts|cert", each.code)]
+        found = [each for each in findings if re.search("_sts|cert", each.code)]
         assert [each.code for each in found] == ([f"doctor:{code}"] if code else []), found
         return found or [None]
 
@@ -80,6 +80,18 @@ def follow(community, remedy):
     if "meshctl dns" in remedy:
         dns_table.follow(community, community["luz"])
         community.registrar.sh("systemctl restart unbound")
+
+
+def alert_causes(community):
+    community["luz"].sh("meshctl check", check=False)
+    return [each["cause"] for each in community.status("luz")["alert_subjects"]]
+
+
+def follow_status(community, code):
+    """Checks that this is the only reason for an alert, and applies the fix that `status` prints."""
+    wait_until(f"only {code} alerts", lambda: alert_causes(community) == [code])
+    screen = community["luz"].sh("meshctl status; [ $? = 1 ]")
+    follow(community, screen)
 
 
 def assert_no_mx_is_offered(community):
@@ -162,6 +174,21 @@ def test_a_sender_that_enforces_the_policy_delivers_through_each_relay(community
         deliver_verified(community, relay)
 
 
+@pytest.mark.remedy("mx_sts_uncovered", "mx_sts_unreadable")
+def test_stale_policy_alerts_but_testing_and_oversized_ones_do_not(community):
+    luz, stale = community["luz"], f"version: STSv1\nmode: enforce\nmx: old.{LUZ}\nmax_age: 86400\n"
+    luz.write(POLICY, stale + "padding: x\n" * 7000)  # served without a Content-Length
+    assert not alert_causes(community)
+    assert "cannot read the MTA-STS policy" in luz.sh("meshctl status")
+    luz.write(POLICY, stale.replace("enforce", "testing"))
+    assert not alert_causes(community)
+    set_records(community, "MX", *re.findall(rf".* MX .*{POOL}.*", community.zones[LUZ]))
+    luz.write(POLICY, stale)
+    follow_status(community, "mx_sts_uncovered")
+    assert not alert_causes(community)
+    deliver_verified(community, "ana")
+
+
 @pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_step/mx")
 def test_reports_pool_mx_not_covered_by_policy(community):
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
@@ -222,19 +249,21 @@ def test_renews_certificate_and_never_serves_expired_one(community):
     wait_until("the warning ends", lambda: not warns_after(0))
 
 
-def test_doctor_detects_removed_relay_certificate(community):
+def test_lost_certificate_alerts(community):
     community.run("paz", "meshctl undo certificate")
+    wait_until("luz is alerted", lambda: alert_causes(community) == ["mx_sts_uncovered"])
     policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
     assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
 
 
-@pytest.mark.remedy("mx_host_harmful/former_relay")
-def test_blocked_relay_must_be_removed_from_mx(community):
+@pytest.mark.remedy("mx_host_harmful/former_relay", "mx_sts_former_relay")
+def test_blocked_relay_must_be_removed_from_mx_and_policy(community):
     community["luz"].run("nft", "delete table ip t")
     community.run("luz", "meshctl block paz")
     community.wait_for_finding("luz", "mx_host_harmful/former_relay")
     dns_table.follow(community, community["luz"])
     assert "paz-" not in community.zones[LUZ]
-    community["luz"].sh("meshctl check")
+    follow_status(community, "mx_sts_former_relay")
+    assert not alert_causes(community)
     community.wait_until_mail_arrives("luz")
     deliver_verified(community, "ana")

@@ -69,6 +69,20 @@ static void handles_data_larger_than_pipe_buffer(void **state)
 	free(input);
 }
 
+static void output_limit_stops_an_endless_writer(void **state)
+{
+	struct process_options options = {
+	        .argv = (const char *const[]){"yes", NULL}, .timeout_ms = GENEROUS_MS, .output_max = 65536};
+
+	(void)state;
+	assert_false(run(&options));
+	assert_int_equal(result.outcome, PROCESS_EXITED);
+	assert_true(result.output_length <= options.output_max);
+	options.argv = (const char *const[]){"echo", "short", NULL};
+	assert_true(run(&options));
+	assert_int_equal(result.output_length, strlen("short\n"));
+}
+
 static void failure_sets_message(void **state)
 {
 	static const char *const cases[][2] = {
@@ -161,8 +175,8 @@ static void a_failed_start_can_be_canceled(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {T(runs_without_pidfd_open),
-	        T(handles_data_larger_than_pipe_buffer), T(failure_sets_message),
-	        T(a_missing_program_is_not_started), T(the_environment_is_replaced),
+	        T(handles_data_larger_than_pipe_buffer), T(output_limit_stops_an_endless_writer),
+	        T(failure_sets_message), T(a_missing_program_is_not_started), T(the_environment_is_replaced),
 	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child),
 	        T(cancel_waits_for_the_child), T(a_failed_start_can_be_canceled)};
 

@@ -26,7 +26,7 @@ static void mta_sts_steps_are_part_of_setup_for_every_new_domain(void **state)
 	add_domain(view, "tienda.test", "broken", "mx_sts_policy");
 	assert_true(checklist_is_only_concern(view));
 
-	add_domain(view, "old.test", "untested", "mx_sts_uncovered");
+	add_domain(view, "old.test", "untested", "mx_host_untested");
 	assert_false(checklist_is_only_concern(view));
 	json_decref(view);
 }

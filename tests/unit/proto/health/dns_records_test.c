@@ -486,9 +486,10 @@ static void relay_in_the_policy_needs_a_certificate_tlsa_and_consent(void **stat
 	cluster.world.sts = STS_RECORD_PRESENT;
 	policy_host = (struct tls_host){.name = "vps.luz.test", .is_in_policy = true};
 	assert_records("untested A, untested A, later MX50, keep MX10");
-	policy_host.certified_relay = cluster.nodes[PAZ].settings.public4; /* not our relay */
+	policy_host.certificate = CERTIFICATE_VALID;
+	policy_host.relay = cluster.nodes[PAZ].settings.public4; /* not our relay */
 	assert_records("untested A, untested A, later MX50, keep MX10");
-	policy_host.certified_relay = cluster.nodes[ANA].settings.public4;
+	policy_host.relay = cluster.nodes[ANA].settings.public4;
 	assert_records("missing A, missing A, missing MX50, missing MX40, keep MX10");
 	cluster.world.mx[0].preference = 45;
 	assert_records("missing A, missing A, missing MX50, missing MX50, keep MX45");

@@ -126,7 +126,6 @@ static void an_mx_for_mta_sts_must_name_a_friend(void **state)
 
 	(void)state;
 	cluster.world.sts = STS_RECORD_PRESENT;
-	expect_for_mx(cluster_mx(10, LUZ, ""), no_record, "mx_sts_uncovered");
 	snprintf(host.host, sizeof host.host, "ana-%s.mx.libre.test",
 	        key_short_text(cluster_view(ANA).key).text);
 	expect_for_mx(host, cluster_mx(50, LUZ, ""), "ok");

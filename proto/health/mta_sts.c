@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "proto/health/mta_sts.h"
+
+#include <stdlib.h>
+
+#include "proto/health/mx_plan.h"
+#include "proto/health/mx_tls.h"
+
+enum {
+	DEFAULT_MAX_AGE_S = 7 * 86400,
+	OFFER_RELAYS_MIN = 2, /* a single relay would receive all MTA-STS mail */
+};
+
+/* --- What senders that enforce the policy encounter --- */
+
+static const struct audited_server *published_records(const struct domain_audit *audit)
+{
+	static const struct audited_server none;
+
+	for (unsigned i = 0; i < audit->server_count; i++) {
+		if (audit->servers[i].has_answered)
+			return &audit->servers[i];
+	}
+	return &none;
+}
+
+static bool is_own_name(const struct context *ctx, const char *name)
+{
+	uint8_t key[KEY16_SIZE];
+
+	return key16_parse_label(name, key) && memcmp(key, ctx->key, KEY16_SIZE) == 0;
+}
+
+static bool has_invalid_certificate(const struct audited_domain *entry, const char *name)
+{
+	const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, name);
+
+	return host != NULL && host->certificate == CERTIFICATE_INVALID;
+}
+
+/* Returns an MX host that the policy permits and that is one of our relays with this result, or NULL. */
+static const char *find_listed_relay(const struct audited_domain *entry, enum certificate_check result)
+{
+	const struct audited_server *zone = published_records(&entry->audit);
+
+	for (unsigned i = 0; i < zone->record_count; i++) {
+		const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, zone->records[i].host);
+
+		if (host != NULL && host->relay.length > 0 && host->certificate == result &&
+		        !mx_tls_policy_omits(&entry->last_policy, host->name))
+			return host->name;
+	}
+	return NULL;
+}
+
+/*
+ * Returns a primary MX host if senders reject all of them, or else NULL. Senders always skip our own name, so
+ * it counts only if it is alone. A domain that does not use that name yet is not ours to judge.
+ */
+static const char *find_rejected_primary(const struct context *ctx, const struct audited_domain *entry)
+{
+	const struct audited_server *zone = published_records(&entry->audit);
+	const struct mx_record *primary = NULL;
+	const char *own_name = NULL;
+
+	for (unsigned i = 0; i < zone->record_count; i++) {
+		const struct mx_record *record = &zone->records[i];
+
+		if (is_own_name(ctx, record->host)) {
+			own_name = record->host;
+		} else if (primary == NULL || record->preference == primary->preference) {
+			if (!mx_tls_policy_omits(&entry->last_policy, record->host) &&
+			        !has_invalid_certificate(entry, record->host))
+				return NULL;
+			primary = record;
+		}
+	}
+	return own_name != NULL && primary != NULL ? primary->host : own_name;
+}
+
+/*
+ * Returns an MX host that the domain depends on but that fails the policy, or NULL. A backup MX is no
+ * substitute for the primary unless it is our relay, since we cannot tell whether senders reach it.
+ */
+static const char *find_rejected_host(const struct context *ctx, const struct audited_domain *entry)
+{
+	const char *relay = find_listed_relay(entry, CERTIFICATE_INVALID);
+
+	if (relay != NULL || find_listed_relay(entry, CERTIFICATE_VALID) != NULL)
+		return relay;
+	return find_rejected_primary(ctx, entry);
+}
+
+/* Returns true if `pattern` covers a name in a pool that belongs to none of the relays that we allow. */
+static bool is_former_relay(
+        const struct context *ctx, const struct health_inputs *inputs, const char *pattern)
+{
+	const struct settings *settings = ctx->settings;
+
+	if (!settings_is_pool_host(settings, pattern))
+		return false;
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct friend *friend = &settings->friends[i];
+		const struct member *member = members_find(inputs->members, friend->key);
+
+		if (host_is_named_for(pattern, friend->key))
+			return !friend->is_allowed || settings_blocked(settings, friend->key) != NULL ||
+			       (member != NULL && member_has_card(member) && !member->card.relays);
+	}
+	return !settings->relay || !host_is_named_for(pattern, ctx->key);
+}
+
+static const char *find_former_relay(
+        const struct context *ctx, const struct health_inputs *inputs, const struct tls_audit *policy)
+{
+	for (unsigned i = 0; i < policy->host_count; i++) {
+		if (policy->hosts[i].is_in_policy && is_former_relay(ctx, inputs, policy->hosts[i].name))
+			return policy->hosts[i].name;
+	}
+	return NULL;
+}
+
+/* --- Warnings --- */
+
+static struct finding *warn(
+        struct warning_scan *scan, enum finding_code code, const char *domain, const char *host)
+{
+	struct finding *finding = warning_add(scan, code, NULL, NULL);
+
+	finding_set_name(finding->domain, domain);
+	finding_set_name(finding->host, host);
+	return finding;
+}
+
+static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry)
+{
+	const char *rejected = find_rejected_host(scan->ctx, entry);
+	const char *former = find_former_relay(scan->ctx, scan->inputs, &entry->last_policy);
+
+	if (rejected != NULL) {
+		struct finding *finding = warn(scan, FINDING_MX_STS_UNCOVERED, entry->domain, rejected);
+
+		if (is_own_name(scan->ctx, rejected))
+			finding->detail = "only_mx";
+		else if (has_invalid_certificate(entry, rejected))
+			finding->detail = "certificate";
+	}
+	if (former != NULL && former[0] == '*')
+		warn(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, former + 2)->detail = "wildcard";
+	else if (former != NULL)
+		warn(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, former);
+}
+
+void mta_sts_warnings_add(struct warning_scan *scan)
+{
+	for (unsigned i = 0; i < scan->inputs->auditor->count; i++) {
+		const struct audited_domain *entry = &scan->inputs->auditor->list[i];
+		const struct tls_audit *tls = &entry->audit.tls;
+
+		if (entry->last_policy.sts_mode == STS_MODE_ENFORCE)
+			check_enforced_policy(scan, entry);
+		if (tls->lacks_curl)
+			warn(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->detail = "no_curl";
+		else if (tls->sts_scope == STS_SCOPE_POLICY && tls->sts_mode == STS_MODE_UNKNOWN)
+			warn(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->reason = tls->sts_reason;
+	}
+}
+
+/* --- The next step --- */
+
+struct planner {
+	const struct context *ctx;
+	const struct health_inputs *inputs;
+	const struct path_check *check;
+	const struct audited_domain *entry;
+	bool mx_points_to_us;
+	const char *rejected; /* the result of find_rejected_host() */
+	unsigned relay_count; /* relays in the planned policy */
+	bool differs;         /* the planned policy is not the one being served */
+	struct sts_plan plan;
+};
+
+/* An unreachable relay is neither added to the policy nor removed from it. */
+static bool is_wanted_relay(const struct planner *planner, const struct tls_host *host)
+{
+	if (host->certificate == CERTIFICATE_UNTESTED)
+		return host->is_in_policy &&
+		       (host->relay.length > 0 ||
+		               settings_is_pool_host(planner->ctx->settings, host->name)) &&
+		       !is_former_relay(planner->ctx, planner->inputs, host->name);
+	return mx_tls_is_certified_relay(planner->ctx, planner->inputs, host);
+}
+
+/* Keeps the operator's own entries, and adds the other MX hosts that senders need. */
+static bool is_wanted_server(const struct planner *planner, const struct tls_host *host)
+{
+	uint8_t key[KEY16_SIZE];
+
+	if (settings_is_pool_host(planner->ctx->settings, host->name) ||
+	        settings_member_name(planner->ctx->settings, host->name, key))
+		return false;
+	if (planner->plan.is_offer)
+		return host->certificate == CERTIFICATE_VALID && host->relay.length == 0;
+	return host->is_in_policy ||
+	       (planner->rejected != NULL && strcmp(host->name, planner->rejected) == 0);
+}
+
+static int by_pattern(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void plan_policy(struct planner *planner)
+{
+	const struct tls_audit *tls = &planner->entry->audit.tls;
+	struct sts_plan *plan = &planner->plan;
+
+	plan->mode = tls->sts_scope == STS_SCOPE_POLICY ? tls->sts_mode : STS_MODE_TESTING;
+	plan->max_age_s = tls->max_age_s > 0 ? tls->max_age_s : DEFAULT_MAX_AGE_S;
+	for (unsigned i = 0; i < tls->host_count; i++) {
+		const struct tls_host *host = &tls->hosts[i];
+		bool is_relay = is_wanted_relay(planner, host);
+		bool is_wanted = is_relay || is_wanted_server(planner, host);
+
+		planner->relay_count += is_relay;
+		planner->differs |= is_wanted != host->is_in_policy;
+		if (is_wanted)
+			plan->patterns[plan->pattern_count++] = host->name;
+	}
+	qsort((void *)plan->patterns, plan->pattern_count, sizeof *plan->patterns, by_pattern);
+}
+
+static bool has_earlier_problem(const struct planner *planner)
+{
+	enum finding_code code = planner->check->diagnosis.code;
+
+	if (!planner->mx_points_to_us)
+		return code != FINDING_MX_STS_POLICY && code != FINDING_MX_ELSEWHERE &&
+		       code != FINDING_MX_ABSENT;
+	for (enum stage stage = STAGE_MTA; stage < STAGE_MX; stage++) {
+		if (planner->check->stages[stage].state == EVIDENCE_BROKEN)
+			return true;
+	}
+	return false;
+}
+
+/* Returns the step for a correct policy. */
+static enum sts_step mx_step(const struct planner *planner)
+{
+	struct mx_plan records;
+
+	/* Unless MTA-STS is the obstacle, the domain's own diagnosis points to the list of records. */
+	if (!planner->mx_points_to_us)
+		return planner->check->diagnosis.code == FINDING_MX_STS_POLICY ? STS_STEP_MX : STS_STEP_DONE;
+	records = mx_plan_make(planner->ctx, planner->inputs, planner->check, false);
+	for (unsigned i = 0; i < records.count; i++) {
+		if (records.steps[i].note != NULL && strcmp(records.steps[i].note, "mta_sts") == 0)
+			return STS_STEP_MX;
+	}
+	return STS_STEP_DONE;
+}
+
+static enum sts_step step_without_policy(struct planner *planner)
+{
+	if (has_earlier_problem(planner))
+		return STS_STEP_BLOCKED;
+	plan_policy(planner);
+	if (planner->relay_count >= OFFER_RELAYS_MIN)
+		return STS_STEP_OFFER;
+	return planner->entry->audit.tls.has_tested_relay ? STS_STEP_TOO_FEW_CERTIFICATES : STS_STEP_UNTESTED;
+}
+
+static enum sts_step step_with_policy(struct planner *planner)
+{
+	const struct tls_audit *tls = &planner->entry->audit.tls;
+	const char *rejected = find_rejected_host(planner->ctx, planner->entry);
+	bool lacks_certificate = rejected != NULL && has_invalid_certificate(planner->entry, rejected);
+	/* Any other change to the policy waits until a relay has a certificate. */
+	bool is_urgent = !lacks_certificate &&
+	                 (rejected != NULL || find_former_relay(planner->ctx, planner->inputs, tls) != NULL);
+
+	if (lacks_certificate && !settings_is_pool_host(planner->ctx->settings, rejected)) {
+		planner->plan.host = rejected;
+		return STS_STEP_CERTIFICATE;
+	}
+	if (has_earlier_problem(planner))
+		return STS_STEP_BLOCKED;
+	if (rejected != NULL && !is_own_name(planner->ctx, rejected))
+		planner->rejected = rejected;
+	plan_policy(planner);
+	if (planner->differs && planner->plan.pattern_count > 0 && (planner->relay_count > 0 || is_urgent))
+		return STS_STEP_POLICY;
+	if (planner->relay_count == 0 && (tls->sts_mode == STS_MODE_ENFORCE || planner->mx_points_to_us))
+		return tls->has_tested_relay ? STS_STEP_NO_CERTIFICATE : STS_STEP_UNTESTED;
+	return mx_step(planner);
+}
+
+static enum sts_step next_step(struct planner *planner)
+{
+	const struct mx_status *mx = mx_monitor_get(planner->inputs->mx_monitor, planner->check->domain);
+	enum sts_scope scope = domain_auditor_sts_scope(planner->inputs->auditor, planner->ctx, mx);
+	const struct tls_audit *tls = &planner->entry->audit.tls;
+
+	if (mx != NULL && mx->sts == STS_RECORD_UNKNOWN)
+		return STS_STEP_NO_LOOKUP;
+	if (mx == NULL || scope == STS_SCOPE_NONE)
+		return STS_STEP_UNUSED;
+	planner->plan.is_offer = scope == STS_SCOPE_CERTIFICATES;
+	if (scope != tls->sts_scope)
+		return STS_STEP_NO_LOOKUP;
+	planner->mx_points_to_us = mx_points_to_member(mx, planner->ctx->key);
+	if (planner->plan.is_offer)
+		return step_without_policy(planner);
+	if (tls->sts_mode == STS_MODE_UNKNOWN)
+		return tls->lacks_curl ? STS_STEP_NO_CURL : STS_STEP_UNREADABLE;
+	return tls->sts_mode == STS_MODE_NONE ? mx_step(planner) : step_with_policy(planner);
+}
+
+struct sts_plan mta_sts_plan(
+        const struct context *ctx, const struct health_inputs *inputs, const struct path_check *check)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, check->domain);
+	struct planner planner = {ctx, inputs, check, entry, .plan.reason = entry->audit.tls.sts_reason};
+
+	planner.plan.step = next_step(&planner);
+	return planner.plan;
+}
