@@ -17,6 +17,7 @@ import pytest
 from tests.e2e.homes import add_policyd_spf
 from tests.e2e.scenario import wait_for_pool
 from tests.support import container, smtp
+from tests.support.acme import create_web_certificate
 from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, NET, POOL, mailbox_messages
@@ -196,6 +197,33 @@ def test_setup_stops_while_postfix_holds_port_25(community):
     assert "port25_closed" not in findings_after_check(community, "ana")
     assert ana.sh(POSTFIX_CONFIG) == community.config_before
     community.mail.deliver("marta@ana.example")
+
+
+def test_setup_asks_for_one_certificate_with_all_mx_names(community):
+    ana, second, zone = community["ana"], "mx2.ana.example", community.zones["ana.example"]
+    community.add_records("ana.example", "@ MX 20 mx2", f"mx2 A {ana.public}")
+    assert "several certificates" not in run_expecting_failure(ana, SETUP)  # mx2 has none to lose
+    create_web_certificate(ana, "/etc/second", second)
+    create_web_certificate(ana, "/etc/both", f"{ana.host},DNS:{second}")
+    ana.write("/etc/second/sni", f"{second} /etc/second/key /etc/second/cert\n")
+    ana.sh("postmap -F hash:/etc/second/sni; postconf -e tls_server_sni_maps=hash:/etc/second/sni")
+    ana.sh("systemctl reload postfix")
+    wait_until(
+        "it is served", lambda: served_certificate(community, "ana", second) == ana.read("/etc/second/cert")
+    )
+    assert f"stop delivering to: {second}\n" in run_expecting_failure(ana, SETUP)
+    with ana.terminal("meshctl", "setup", "relay") as terminal:
+        terminal.read_until("Make these changes?")
+        terminal.type("y\n")
+        terminal.read_until("accept mail for?")
+        terminal.type("ana.example\n")
+        assert second in terminal.read_until(f"[{KEY} {CHAIN}]")
+        terminal.type("/etc/both/key /etc/both/cert\n")
+        assert "several certificates" not in terminal.read_until("then press Enter.")
+        terminal.type("\x03")  # Ctrl-C
+    assert "/etc/both/cert" in ana.sh("meshctl config get certificate")
+    ana.sh("meshctl undo relay; postconf -X tls_server_sni_maps; systemctl reload postfix")
+    community.set_zone("ana.example", zone)
 
 
 @pytest.mark.remedy("port25_closed")

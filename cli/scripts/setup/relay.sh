@@ -249,6 +249,35 @@ choose_certificate() {
 	ensure_setting certificate "$certificate"
 }
 
+# names_not_in_certificate NAMES
+names_not_in_certificate() {
+	for mx_name in $1; do
+		certificate_pair "$certificate" | has_name "$mx_name" || echo "$mx_name"
+	done | paste -sd ' '
+}
+
+# check_certificate_names: warns if the server has certificates for MX hosts that the relay's does not cover.
+check_certificate_names() {
+	[ "$server_port" = 25 ] || [ ! -e "$baseline_file" ] || return 0 # already checked
+	served_names=$(sni_names)
+	while lost_names=$(names_not_in_certificate "$served_names") && [ -n "$lost_names" ]; do
+		info "Warning: your mail server has several certificates, but the relay can present only one.
+			Senders that enforce MTA-STS or DANE would stop delivering to: %s
+			Before the relay takes port 25, get one certificate with all of these names, and \
+			make sure that any TLSA records accept it: %s" "$lost_names" "$served_names"
+		if ! can_ask; then
+			info "To give the relay that certificate, run:
+				  meshctl config set certificate KEY_FILE CHAIN_FILE"
+			return 0
+		fi
+		info "If those domains use neither MTA-STS nor DANE, press Enter to continue."
+		ask_certificate "$certificate"
+		[ "$answer" != "$certificate" ] || return 0
+		certificate=$answer
+		ensure_setting certificate "$certificate"
+	done
+}
+
 print_relay_limitations() {
 	announce "AUTH and pre-greeting tests will no longer be available on port 25."
 	if [ "$server" != Postfix ] || in_image || ! trusted=$(trusted_networks); then
@@ -348,6 +377,7 @@ move_server_behind_relay() {
 	[ -n "$domains" ] || ! relay_is_set_up || update_home_setting
 	choose_domains
 	choose_certificate
+	check_certificate_names
 	wait_for_move
 	[ -z "$server_port" ] || test_mail_server # empty if `home` is a container's own address
 }

@@ -138,6 +138,42 @@ test_before_move() {
 			The relay will defer their mail so that they retry over IPv4."
 }
 
+# served_certificate ADDRESS OPTION...: prints the certificate that the server presents to s_client(1).
+served_certificate() (
+	endpoint=$1:$server_port
+	shift
+	as_meshd timeout 15 openssl s_client -starttls smtp -name "$(helo_name)" -connect "$endpoint" "$@" \
+		</dev/null 2>/dev/null | sed -n '/^-----BEGIN CERTIFICATE-/,/^-----END /p' | grep .
+)
+
+# has_name HOST <CERTIFICATE
+has_name() {
+	openssl x509 -noout -checkhost "$1" 2>/dev/null | grep -q 'does match'
+}
+
+# mx_names: prints the MX hosts of $domains. A domain without MX records is its own host.
+mx_names() {
+	for domain in $domains; do
+		mx_of "$domain" 2>/dev/null | jq -r '.records[]?.host // .domain'
+	done | grep -x '[a-z0-9][a-z0-9.-]*' | sort -u
+}
+
+# sni_names: if the server chooses among several certificates by SNI, prints the MX hosts that they cover.
+sni_names() (
+	for address in 127.0.0.1 $public4 $home_host; do
+		default=$(served_certificate "$address" -noservername) && break
+	done
+	[ -n "$default" ] || exit 0
+	names='' has_several=no
+	for mx_name in $(mx_names); do
+		served=$(served_certificate "$address" -servername "$mx_name") || continue
+		printf '%s\n' "$served" | has_name "$mx_name" || continue
+		names="$names $mx_name"
+		[ "$served" = "$default" ] || has_several=yes
+	done
+	[ $has_several = no ] || echo "${names# }"
+)
+
 # save_baseline: writes $baseline_file. Once the relay is set up, an existing baseline is kept.
 save_baseline() {
 	! relay_is_set_up || [ ! -e "$baseline_file" ] || return 0
