@@ -71,6 +71,7 @@ static const char *const sts_step_names[STS_STEPS] = {
         [STS_STEP_OFFER] = "offer",
         [STS_STEP_POLICY] = "policy",
         [STS_STEP_MX] = "mx",
+        [STS_STEP_WITHDRAW] = "withdraw",
 };
 
 static json_t *policy_object(const struct sts_plan *plan)

@@ -141,6 +141,12 @@ const struct message_template fact_templates[] = {
         },
         {
                 .code = "mta_sts_step",
+                .detail = "withdraw",
+                .text = N_("The MTA-STS record for {domain} is gone, but senders still enforce their cached "
+                           "copy of the policy."),
+        },
+        {
+                .code = "mta_sts_step",
                 .detail = "offer",
                 .text = N_("{domain} has no MTA-STS policy. Follow these steps to add one."),
         },

@@ -63,6 +63,9 @@ static const struct step {
                               "  {record}\n"
                               "To see the next step, run:\n"
                               "  meshctl doctor")},
+        {"withdraw", .text = N_("Set \"mode: none\" in the policy, and publish this record until its max_age "
+                                "has passed:\n"
+                                "  {record}")},
         {"mx", .text = dns_remedy},
 };
 

@@ -707,7 +707,8 @@ const struct message_template warning_templates[] = {
         {
                 .code = "mx_sts_uncovered",
                 .detail = "only_mx",
-                .text = N_("Your only MX host, {host}, cannot have a CA certificate. Senders that enforce "
+                .text = N_("Your only working MX host, {host}, cannot have a CA certificate. Senders that "
+                           "enforce "
                            "MTA-STS, such as Gmail, cannot deliver to you."),
         },
         {

@@ -315,7 +315,7 @@ bool domain_host_is_a_relay(const struct health_inputs *inputs, const char *doma
 	return false;
 }
 
-static bool is_known_down(const struct health_inputs *inputs, const struct audited_host *host)
+bool domain_host_is_down(const struct health_inputs *inputs, const struct audited_host *host)
 {
 	/* If we cannot reach any relay either, our provider probably blocks outgoing port 25. */
 	return host->status == MX_HOST_UNREACHABLE &&
@@ -334,7 +334,7 @@ bool domain_uses_relays_as_backup(
 		if (host == NULL || points_to_relays(inputs, host) ||
 		        (host->status == MX_HOST_OURS && ctx->settings->relay))
 			return false;
-		if (!is_known_down(inputs, host))
+		if (!domain_host_is_down(inputs, host))
 			return true;
 	}
 	return false;

@@ -87,3 +87,6 @@ bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *d
 
 /* Returns the finding that the parent domain of `pool` is not registered. */
 struct finding domain_unregistered_pool(const char *pool);
+
+/* Returns true if an MX host has no address, or does not answer although we can use port 25. */
+bool domain_host_is_down(const struct health_inputs *inputs, const struct audited_host *host);

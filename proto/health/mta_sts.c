@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "proto/health/domain_findings.h"
 #include "proto/health/mx_plan.h"
 #include "proto/health/mx_tls.h"
 
@@ -53,11 +54,24 @@ static const char *find_listed_relay(const struct audited_domain *entry, enum ce
 	return NULL;
 }
 
+/* Returns true for a dead server that no longer ranks ahead of us, and so has no diagnosis of its own. */
+static bool is_abandoned(const struct health_inputs *inputs, const struct audited_domain *entry,
+        const struct mx_record *record)
+{
+	const struct mx_status *mx = mx_monitor_get(inputs->mx_monitor, entry->domain);
+	const struct audited_host *host = audit_find_host(&entry->audit, record->host);
+
+	return mx != NULL && record->preference >= mx->preference && host != NULL &&
+	       domain_host_is_down(inputs, host) &&
+	       !domain_host_is_a_relay(inputs, entry->domain, host->name);
+}
+
 /*
  * Returns a primary MX host if senders reject all of them, or else NULL. Senders always skip our own name, so
  * it counts only if it is alone. A domain that does not use that name yet is not ours to judge.
  */
-static const char *find_rejected_primary(const struct context *ctx, const struct audited_domain *entry)
+static const char *find_rejected_primary(
+        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
 	const struct mx_record *primary = NULL;
@@ -68,7 +82,8 @@ static const char *find_rejected_primary(const struct context *ctx, const struct
 
 		if (is_own_name(ctx, record->host)) {
 			own_name = record->host;
-		} else if (primary == NULL || record->preference == primary->preference) {
+		} else if (!is_abandoned(inputs, entry, record) &&
+		           (primary == NULL || record->preference == primary->preference)) {
 			if (!mx_tls_policy_omits(&entry->last_policy, record->host) &&
 			        !has_invalid_certificate(entry, record->host))
 				return NULL;
@@ -82,13 +97,14 @@ static const char *find_rejected_primary(const struct context *ctx, const struct
  * Returns an MX host that the domain depends on but that fails the policy, or NULL. A backup MX is no
  * substitute for the primary unless it is our relay, since we cannot tell whether senders reach it.
  */
-static const char *find_rejected_host(const struct context *ctx, const struct audited_domain *entry)
+static const char *find_rejected_host(
+        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
 	const char *relay = find_listed_relay(entry, CERTIFICATE_INVALID);
 
 	if (relay != NULL || find_listed_relay(entry, CERTIFICATE_VALID) != NULL)
 		return relay;
-	return find_rejected_primary(ctx, entry);
+	return find_rejected_primary(ctx, inputs, entry);
 }
 
 /* Returns true if `pattern` covers a name in a pool that belongs to none of the relays that we allow. */
@@ -134,7 +150,7 @@ static struct finding *warn(
 
 static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry)
 {
-	const char *rejected = find_rejected_host(scan->ctx, entry);
+	const char *rejected = find_rejected_host(scan->ctx, scan->inputs, entry);
 	const char *former = find_former_relay(scan->ctx, scan->inputs, &entry->last_policy);
 
 	if (rejected != NULL) {
@@ -273,7 +289,7 @@ static enum sts_step step_without_policy(struct planner *planner)
 static enum sts_step step_with_policy(struct planner *planner)
 {
 	const struct tls_audit *tls = &planner->entry->audit.tls;
-	const char *rejected = find_rejected_host(planner->ctx, planner->entry);
+	const char *rejected = find_rejected_host(planner->ctx, planner->inputs, planner->entry);
 	bool lacks_certificate = rejected != NULL && has_invalid_certificate(planner->entry, rejected);
 	/* Any other change to the policy waits until a relay has a certificate. */
 	bool is_urgent = !lacks_certificate &&
@@ -295,6 +311,18 @@ static enum sts_step step_with_policy(struct planner *planner)
 	return mx_step(planner);
 }
 
+/* Deleting the TXT record does not recall the policy from senders' caches (RFC 8461 8.3). */
+static enum sts_step step_without_record(const struct planner *planner)
+{
+	const struct tls_audit *policy = &planner->entry->last_policy;
+
+	if (policy->sts_mode == STS_MODE_ENFORCE &&
+	        (find_rejected_host(planner->ctx, planner->inputs, planner->entry) != NULL ||
+	                find_former_relay(planner->ctx, planner->inputs, policy) != NULL))
+		return STS_STEP_WITHDRAW;
+	return STS_STEP_UNUSED;
+}
+
 static enum sts_step next_step(struct planner *planner)
 {
 	const struct mx_status *mx = mx_monitor_get(planner->inputs->mx_monitor, planner->check->domain);
@@ -305,6 +333,9 @@ static enum sts_step next_step(struct planner *planner)
 		return STS_STEP_NO_LOOKUP;
 	if (mx == NULL || scope == STS_SCOPE_NONE)
 		return STS_STEP_UNUSED;
+	if (scope == STS_SCOPE_CERTIFICATES &&
+	        !domain_auditor_is_offering(planner->inputs->auditor, planner->ctx))
+		return step_without_record(planner);
 	planner->plan.is_offer = scope == STS_SCOPE_CERTIFICATES;
 	if (scope != tls->sts_scope)
 		return STS_STEP_NO_LOOKUP;

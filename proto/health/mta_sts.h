@@ -25,9 +25,10 @@ enum sts_step {
 	STS_STEP_CERTIFICATE,    /* MX `host` needs a valid certificate */
 	STS_STEP_NO_CERTIFICATE, /* no relay has one */
 	STS_STEP_TOO_FEW_CERTIFICATES,
-	STS_STEP_OFFER,  /* serve a first policy */
-	STS_STEP_POLICY, /* replace the policy */
-	STS_STEP_MX,     /* make the MX records match the policy */
+	STS_STEP_OFFER,    /* serve a first policy */
+	STS_STEP_POLICY,   /* replace the policy */
+	STS_STEP_MX,       /* make the MX records match the policy */
+	STS_STEP_WITHDRAW, /* the TXT record is gone, but senders have cached a harmful policy */
 	STS_STEPS
 };
 

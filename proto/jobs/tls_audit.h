@@ -51,7 +51,7 @@ struct tls_relay {
 /* How much of MTA-STS an audit covers. */
 enum sts_scope {
 	STS_SCOPE_NONE,
-	STS_SCOPE_CERTIFICATES, /* those of the MX hosts and relays, so that we can offer a policy */
+	STS_SCOPE_CERTIFICATES, /* those of the MX hosts and relays, for a proposed or cached policy */
 	STS_SCOPE_POLICY,       /* the domain announces a policy, which is fetched too */
 	STS_SCOPES
 };

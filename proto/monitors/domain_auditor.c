@@ -102,12 +102,21 @@ void domain_auditor_offer_sts(struct domain_auditor *auditor, int64_t now_ms)
 	auditor->offers_until_ms = now_ms + STS_OFFER_MS;
 }
 
+bool domain_auditor_is_offering(const struct domain_auditor *auditor, const struct context *ctx)
+{
+	return ctx->now.mono_ms < auditor->offers_until_ms;
+}
+
 enum sts_scope domain_auditor_sts_scope(
         const struct domain_auditor *auditor, const struct context *ctx, const struct mx_status *mx)
 {
+	const struct audited_domain *entry = mx != NULL ? find(auditor, mx->domain) : NULL;
+	bool is_cached = entry != NULL && entry->last_policy.sts_mode == STS_MODE_ENFORCE;
+
 	if (mx != NULL && mx->sts == STS_RECORD_PRESENT)
 		return STS_SCOPE_POLICY;
-	return ctx->now.mono_ms < auditor->offers_until_ms ? STS_SCOPE_CERTIFICATES : STS_SCOPE_NONE;
+	return is_cached || domain_auditor_is_offering(auditor, ctx) ? STS_SCOPE_CERTIFICATES
+	                                                             : STS_SCOPE_NONE;
 }
 
 static void add_relay(
@@ -184,8 +193,7 @@ static void update_last_policy(struct audited_domain *entry, int64_t now_ms)
 {
 	const struct tls_audit *tls = &entry->audit.tls;
 
-	if (tls->sts_mode == STS_MODE_UNKNOWN && entry->mx.has_sts_record &&
-	        now_ms < entry->policy_expires_ms)
+	if (tls->sts_mode == STS_MODE_UNKNOWN && now_ms < entry->policy_expires_ms)
 		return;
 	record_fini(&tls_audit_schema, &entry->last_policy);
 	record_copy(&tls_audit_schema, &entry->last_policy, tls);

@@ -61,6 +61,9 @@ void domain_auditor_run(
 /* Makes the audits of the next few minutes test what a first MTA-STS policy could list. */
 void domain_auditor_offer_sts(struct domain_auditor *auditor, int64_t now_ms);
 
+/* Returns true during those minutes. */
+bool domain_auditor_is_offering(const struct domain_auditor *auditor, const struct context *ctx);
+
 /* Returns how much of MTA-STS to audit for the domain of `mx`, which may be NULL. */
 enum sts_scope domain_auditor_sts_scope(
         const struct domain_auditor *auditor, const struct context *ctx, const struct mx_status *mx);

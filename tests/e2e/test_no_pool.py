@@ -294,6 +294,8 @@ def test_relay_in_the_mta_sts_policy_gets_its_mx_once_dane_passes(community):
     assert follow_table(community) == ["missing MX", "keep MX"]
     community.mail.wait(send_through_ana(community, f"Verified TLS connection established to {host}.*=sent"))
     luz.sh(f"ip rule delete to {ana.public} dport 25 prohibit")
+    luz.write(mta_sts.POLICY, "version: STSv1\nmode: none\nmax_age: 600\n")
+    luz.sh("meshctl check", check=False)
     community.set_zone(LUZ, zone)
 
 

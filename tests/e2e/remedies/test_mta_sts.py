@@ -207,8 +207,13 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     luz.run(
         "nft", "table ip t { chain c { type filter hook output priority 0; oif wan tcp dport 25 reject; }; }"
     )
-    set_records(community, "TXT")
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
+    set_records(community, "TXT")
+    remedy = wait_for_doctor(community, "luz", "mta_sts_step/withdraw").remedy
+    luz.write(POLICY, luz.read(POLICY).replace("enforce", "none"))
+    follow(community, remedy)
+    wait_for_doctor(community, "luz", None)
+    set_records(community, "TXT")
     luz.sh(f"rm {POLICY}")
     wait_for_doctor(community, "luz", None)
     follow(community, community.wait_for_output("luz", "meshctl doctor --mta-sts", "version: STSv1"))

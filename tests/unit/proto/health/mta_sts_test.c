@@ -211,9 +211,37 @@ static void check_waits_for_a_newly_announced_policy(void **state)
 	assert_int_equal(plan().step, STS_STEP_DONE);
 }
 
+static void dead_old_server_does_not_satisfy_the_policy(void **state)
+{
+	(void)state;
+	hosts[RELAY].is_in_policy = false;
+	hosts[SERVER].certificate = CERTIFICATE_UNTESTED;
+	cluster.world.mx[0] = cluster_mx(10, LUZ, "");
+	cluster.world.mx[1] = (struct mx_record){20, "mail.luz.test"};
+	cluster.world.mx_host = (struct audited_host){"mail.luz.test", 20, .status = MX_HOST_ACCEPTS};
+	expect(FINDING_NONE, STS_STEP_POLICY);
+	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
+}
+
+static void deleting_the_record_does_not_end_a_cached_policy(void **state)
+{
+	(void)state;
+	expect(FINDING_NONE, STS_STEP_DONE);
+	cluster.world.sts = STS_RECORD_ABSENT;
+	mode = STS_MODE_UNKNOWN;
+	expect(FINDING_NONE, STS_STEP_UNUSED);
+	hosts[RELAY].certificate = CERTIFICATE_INVALID;
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_WITHDRAW);
+	cluster_wait(MAX_AGE_S);
+	expect(FINDING_NONE, STS_STEP_UNUSED);
+}
+
 #define STS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
-UNIT_MAIN(STS_TEST(check_waits_for_a_newly_announced_policy), STS_TEST(stale_policy_alerts_only_if_enforced),
+UNIT_MAIN(STS_TEST(dead_old_server_does_not_satisfy_the_policy),
+        STS_TEST(deleting_the_record_does_not_end_a_cached_policy),
+        STS_TEST(check_waits_for_a_newly_announced_policy), STS_TEST(stale_policy_alerts_only_if_enforced),
         STS_TEST(omitted_backup_is_harmless_while_the_primary_works),
         STS_TEST(old_backup_does_not_excuse_an_omitted_primary), STS_TEST(wildcard_permits_a_host),
         STS_TEST(unreachable_relay_keeps_its_last_result),
