@@ -332,6 +332,8 @@ static bool lacks_evidence(
 	        (code == FINDING_RELAY_UNREACHED && ctx->settings->domain_count == 0 &&
 	                is_about_member(alert, ctx->key)))
 		return ctx->settings->relay && !health_is_reached(ctx, inputs, inputs->members->self);
+	if (code == FINDING_MTA_INTERNAL_ERROR) /* the errors have expired, but nothing was accepted */
+		return inputs->ingress->status.streaks.errors.count > 0;
 	if (finding_has_trait(code, TRAIT_REPORTED))
 		return is_relay_silent(alert, ctx, inputs);
 	return outbound_lacks_evidence(ctx, inputs, code);

@@ -145,8 +145,8 @@ static struct finding find_stuck_retries(const struct context *ctx, const struct
 /* Returns a finding if the server has blamed itself for rejecting several senders. */
 static struct finding find_server_errors(const struct home_facts *facts)
 {
-	if (facts->report->streaks.errors.count == 0)
-		return plain_finding(FINDING_NONE); /* avoids a pass over all domains */
+	if (server_errors_count(&facts->report->streaks.errors, facts->now_s) == 0)
+		return plain_finding(FINDING_NONE);
 	struct server_errors errors = without_backup_mail(facts->ctx, facts->inputs).errors;
 
 	if (errors.count < SERVER_ERRORS_THRESHOLD)

@@ -77,8 +77,8 @@ static void record_attempt(
 		*message = (struct waiting_message){sender, hash, domain, now_s, now_s};
 }
 
-static void record_server_error(
-        struct server_errors *errors, const struct envelope *envelope, const struct exchange_result *result)
+static void record_server_error(struct server_errors *errors, const struct envelope *envelope,
+        const struct exchange_result *result, int64_t now_s)
 {
 	const struct address *client = &envelope->origin.address;
 	const struct server_error error = {
@@ -87,6 +87,8 @@ static void record_server_error(
 	        .domain = hash_add(0, text_bytes(envelope->domain)),
 	};
 
+	errors->count = server_errors_count(errors, now_s);
+	errors->last_s = now_s;
 	errors->reason = exchange_reason(result);
 	for (unsigned i = 0; i < errors->count; i++) {
 		if (errors->entries[i].sender == error.sender || errors->entries[i].client == error.client)
@@ -110,7 +112,7 @@ void failure_streaks_record(struct streaks *streaks, const struct envelope *enve
 	} else if (!result->is_unknown_user) {
 		extend(&streaks->refused, result, now_s);
 		if (result->is_server_error)
-			record_server_error(&streaks->errors, envelope, result);
+			record_server_error(&streaks->errors, envelope, result, now_s);
 	}
 }
 
@@ -152,4 +154,9 @@ unsigned failure_streaks_stuck_senders(const struct streaks *streaks, int64_t no
 uint64_t streak_count(const struct streak *streak, int64_t now_s)
 {
 	return now_s - STREAK_GAP_S > streak->last_s ? 0 : streak->count;
+}
+
+unsigned server_errors_count(const struct server_errors *errors, int64_t now_s)
+{
+	return now_s - ERROR_GAP_S > errors->last_s ? 0 : errors->count;
 }

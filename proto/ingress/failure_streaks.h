@@ -19,6 +19,8 @@ enum {
 	STREAK_GAP_S = 2 * 3600,  /* a longer pause ends a streak; Postfix retries every 70 minutes */
 	RETRY_STUCK_S = 2 * 3600, /* greylisting accepts a retry well before this */
 	RETRY_GAP_S = 7 * 3600,   /* Exim retries at least every 6 hours */
+	ERROR_GAP_S =
+	        2 * 86400, /* a longer pause ends a series of server errors; allows for a quiet domain */
 };
 
 /* Records the server's reply to a message, or a 4xx or 5xx reply to RCPT. `now_s` is wall-clock time. */
@@ -33,3 +35,6 @@ unsigned failure_streaks_stuck_senders(const struct streaks *streaks, int64_t no
 
 /* Returns the length of the streak, or 0 if it has ended. */
 uint64_t streak_count(const struct streak *streak, int64_t now_s);
+
+/* Returns the number of senders in the series of server errors, or 0 if it has ended. */
+unsigned server_errors_count(const struct server_errors *errors, int64_t now_s);

@@ -84,6 +84,7 @@ static const struct schema server_error_schema = {SCHEMA(struct server_error, se
 
 static const struct field server_errors_fields[] = {
         ARRAY_FIELD(struct server_errors, entries, count, SERVER_ERRORS_MAX, &server_error_schema),
+        FIELD(FIELD_UINT, struct server_errors, last_s, INT64_MAX),
         REASON_FIELD(struct server_errors, reason),
 };
 static const struct schema server_errors_schema = {SCHEMA(struct server_errors, server_errors_fields)};

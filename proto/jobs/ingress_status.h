@@ -111,6 +111,7 @@ struct server_errors {
 		uint32_t sender, client, domain; /* hashes; `domain` is the recipient's */
 	} entries[SERVER_ERRORS_MAX];
 	unsigned count;
+	int64_t last_s;       /* Unix time of the latest error */
 	struct reason reason; /* the last reply */
 };
 

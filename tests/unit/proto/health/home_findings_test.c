@@ -343,6 +343,11 @@ static void server_errors_for_unrelated_senders_alert_until_mail_is_accepted(voi
 	answer_sender(9, 9, (struct exchange_result){.step = STEP_RCPT, .code = 554}, 0);
 	expect("mta_internal_error", EVIDENCE_UNTESTED);
 	cluster_raise_alert(LUZ, FINDING_MTA_INTERNAL_ERROR);
+	luz->ingress.report.streaks.errors.last_s -= ERROR_GAP_S;
+	expect("ok", EVIDENCE_VERIFIED);
+	answer_sender(8, 8, server_error, 0); /* starts a new series */
+	expect("ok", EVIDENCE_VERIFIED);
+	assert_false(cluster_resolves(LUZ, FINDING_MTA_INTERNAL_ERROR));
 	deliver_message();
 	assert_true(cluster_resolves(LUZ, FINDING_MTA_INTERNAL_ERROR));
 }
