@@ -53,6 +53,7 @@ static const struct field mx_answer_fields[] = {
         REASON_FIELD(struct mx_answer, reason),
         KEYWORD_FIELD(struct mx_answer, sts, sts_records),
         LIST_FIELD(struct mx_answer, records, record_count, MX_RECORDS_MAX, &mx_record_schema),
+        FIELD(FIELD_FLAG, struct mx_answer, is_alias, 0, .is_appended = true),
 };
 const struct schema mx_answer_schema = {SCHEMA(struct mx_answer, mx_answer_fields)};
 

@@ -133,6 +133,7 @@ struct mx_answer {
 	enum sts_record sts;
 	struct mx_record *records; /* sorted by preference, then host; empty if there is no MX */
 	unsigned record_count;
+	bool is_alias; /* JOB_MX_HERE only: the domain is a CNAME, and the records are its target's */
 };
 
 /* A requested domain that has no answer here was not looked up. */

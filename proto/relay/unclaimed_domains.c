@@ -182,7 +182,8 @@ static void store_answer(struct unclaimed_domains *unclaimed, struct context *ct
 	        .deferred_ms = previous != NULL ? previous->deferred_ms : ctx->now.mono_ms};
 
 	entry.has_owner = mx_find_owner(ctx, members, answer, entry.owner) != NULL;
-	if (answer->record_count == 0 || !concerns_us(&entry, ctx)) {
+	/* An alias such as www inherits an MX that nobody published for it. */
+	if (answer->record_count == 0 || answer->is_alias || !concerns_us(&entry, ctx)) {
 		if (previous != NULL)
 			forget(unclaimed, previous);
 		return;

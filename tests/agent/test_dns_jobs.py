@@ -426,6 +426,12 @@ def test_lost_datagram_is_sent_again(net, job):
     assert job("soa-serial", zone=POOL) == {"soa_serial": 7}
 
 
+def test_mx_here_marks_an_alias(net, job):
+    host(net, {ONE: f"@ MX 1 {MEMBER_NAME}.\nwww CNAME {DOMAIN}."})
+    answers = job("mx-here", domains=[DOMAIN, f"www.{DOMAIN}"])["answers"]
+    assert [answer["is_alias"] for answer in answers] == [False, True]
+
+
 def test_mx_here_returns_only_records_pointing_here(net, job):
     configure(f"public_address {UNROUTED}")
     records = f"@ MX 1 far\n@ MX 2 near\n@ MX 3 {MEMBER_NAME}.\n@ MX 4 lan\n@ MX 5 six\n@ MX 6 near"

@@ -165,6 +165,7 @@ def test_reports_deferred_domains_whose_mx_points_here(world):
         "implicit": f"A {ana.public}",
         "far": f"MX 10 ns\nfar A {ana.public}",
         "loopback": "A 127.0.0.1",
+        "www": "CNAME named",
         "members": f"MX 10 implicit\nmembers MX 50 aoqqpp7tzyil4hlq.{POOL}.",
     }
     zone = "".join(f"{name} {data}\n" for name, data in records.items())

@@ -47,11 +47,13 @@ static bool is_this_machine(struct dns_client *client, const char *name, bool *h
 }
 
 /* Looks up the MX records, applying the implicit MX rule (RFC 5321 5.1). */
-static bool query_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset)
+static bool query_mx(struct dns_client *client, const char *domain, struct mx_rrset *rrset, bool *is_alias)
 {
 	ldns_pkt *response = dns_query_public(client, domain, LDNS_RR_TYPE_MX);
 	bool is_known = response != NULL && dns_read_mx(ldns_pkt_answer(response), domain, rrset);
 
+	*is_alias =
+	        is_known && dns_find_record(ldns_pkt_answer(response), domain, LDNS_RR_TYPE_CNAME) != NULL;
 	if (is_known && rrset->count == 0 && ldns_pkt_get_rcode(response) == LDNS_RCODE_NOERROR)
 		snprintf(rrset->records[rrset->count++].host, sizeof rrset->records[0].host, "%s", domain);
 	ldns_pkt_free(response);
@@ -66,7 +68,7 @@ static void look_up(void *context, unsigned index)
 	struct mx_rrset rrset = {.count = 0};
 	bool has_failed = false;
 
-	if (!query_mx(&client, answer->domain, &rrset)) {
+	if (!query_mx(&client, answer->domain, &rrset, &answer->is_alias)) {
 		answer->status = MX_LOOKUP_NO_ANSWER;
 		return;
 	}

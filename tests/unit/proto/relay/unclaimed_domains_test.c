@@ -73,6 +73,7 @@ static void answer_lookup(const struct effect *effect)
 		struct mx_answer *answer = array_add(&result.mx.answers, &result.mx.count, sizeof *answer);
 
 		snprintf(answer->domain, sizeof answer->domain, "%s", domain);
+		answer->is_alias = strstr(domain, "www") != NULL;
 		if (strstr(domain, "here") != NULL)
 			add_record(answer, "mail.luz.test");
 		if (strstr(domain, "luz") != NULL)
@@ -110,7 +111,7 @@ static bool is_found(const char *domain)
 static void reports_only_unowned_domains_that_point_here(void **state)
 {
 	static const char *const domains[] = {
-	        "here.test", "luz.test", "far.test", "ana-here.test", "here.pool.test"};
+	        "here.test", "luz.test", "far.test", "ana-here.test", "here.pool.test", "www.luz.test"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(domains); i++)
