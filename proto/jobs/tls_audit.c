@@ -22,7 +22,7 @@ static const struct field relay_fields[] = {
         FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public4, 0),
         FIELD(FIELD_OPTIONAL_ADDRESS, struct tls_relay, public6, 0),
         FIELD(FIELD_ADDRESS, struct tls_relay, vpn, 0),
-        FIELD(FIELD_STRING, struct tls_relay, host, 0),
+        FIELD(FIELD_STRING, struct tls_relay, host, 0, .is_optional = true),
 };
 static const struct schema relay_schema = {SCHEMA(struct tls_relay, relay_fields)};
 

@@ -191,6 +191,14 @@ def test_audit_probes_postmaster_at_other_mx_hosts(net, audit):
     ]
 
 
+def test_audit_accepts_a_relay_without_a_pool_name(net, job):
+    configure()
+    host(net, {ONE: f"@ MX 10 {MEMBER_NAME}."})
+    relay = {"public4": TWO, "public6": None, "vpn": CLOSED, "host": ""}
+    found = job("domain-audit", zone=DOMAIN, tls={"sts_scope": "certificates", "relays": [relay]})
+    assert not found["tls"]["has_tested_relay"]
+
+
 def test_missing_curl_is_not_blamed_on_the_web_server(net, job, monkeypatch):
     configure()
     host(net, {ONE: f"@ MX 10 {MEMBER_NAME}."})
