@@ -3,8 +3,6 @@
 
 #include <stdio.h>
 
-#include "proto/health/mx_tls.h"
-
 /* The record being written. */
 struct rewrite {
 	const struct spf_mx_inputs *inputs;
@@ -80,13 +78,9 @@ static void add_name(struct rewrite *rewrite, const struct audited_host *host, c
 static void add_host(struct rewrite *rewrite, const struct audited_host *host, const char *cidr)
 {
 	const struct spf_mx_inputs *inputs = rewrite->inputs;
-	const struct tls_audit *tls = &inputs->entry->audit.tls;
 
 	if (!is_this_server(host) && points_to_receiver(inputs, host)) {
-		/* Unless it was added for MTA-STS, that machine had an earlier job, and may send our mail. */
-		bool is_for_sts = tls->sts_mode != STS_MODE_UNKNOWN && !mx_tls_policy_omits(tls, host->name);
-
-		rewrite->is_unsafe |= !is_for_sts || !has_own_outbound_path(inputs);
+		rewrite->is_unsafe = true; /* that machine may also be our tunnel or smarthost */
 	} else if (is_this_server(host) && rewrite->uses_addresses && host->address_count > 0 &&
 	           cidr[0] == '\0') {
 		for (unsigned i = 0; i < host->address_count; i++)

@@ -72,7 +72,7 @@ struct spf_result {
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
-	/* It authorizes a local domain's MX hosts through another record, or through another domain's name.
+	/* A record that it includes or redirects to authorizes the domain's MX hosts.
 	 */
 	bool has_indirect_mx;
 	/* How many more lookups it may take, and how many may find no address (RFC 7208 4.6.4). 0 if unknown.

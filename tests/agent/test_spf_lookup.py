@@ -15,6 +15,8 @@ OTHERS = f"""vps A {EXIT}
 far A 203.0.113.78
 yes TXT "v=spf1 ip4:{EXIT} -all"
 no TXT "v=spf1 -all"
+ours TXT "v=spf1 mx:{DOMAIN}"
+theirs TXT "v=spf1 mx"
 loop TXT "v=spf1 include:loop.{DOMAIN}"
 """
 
@@ -123,6 +125,12 @@ def test_reports_whether_the_record_relies_on_the_mx(look_up, term, uses_mx):
 def test_counts_the_lookups_that_are_left(look_up, terms, spare):
     found = look_up(f"v=spf1 mx {terms} -all", senders=())
     assert tuple(found.get(f"spare_{name}", 0) for name in ("lookups", "voids4", "voids6")) == spare
+
+
+@pytest.mark.parametrize("name, is_found", [("ours", True), ("theirs", False)])
+def test_finds_our_mx_in_an_included_record(look_up, name, is_found):
+    found = look_up(f"v=spf1 include:{name}.{DOMAIN} -all", senders=())
+    assert found.get("has_indirect_mx", False) == is_found
 
 
 def test_merges_duplicate_records(look_up):

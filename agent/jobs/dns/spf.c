@@ -42,6 +42,7 @@ struct evaluation {
 	const struct address *address;
 	unsigned lookups;
 	const char *known_host; /* a name that has or will have `address`; may be NULL */
+	const char *own_domain; /* the one that `has_indirect_mx` is about; may be NULL */
 	unsigned void_lookups;
 	unsigned depth;       /* of includes and redirects */
 	bool has_indirect_mx; /* as in struct spf_result */
@@ -240,18 +241,14 @@ static bool needs_lookup(const char *term)
 }
 
 /* Notes what measure() needs to know about the terms that we don't fully evaluate. */
-static void note_term(struct evaluation *evaluation, const char *domain, const char *term)
+static void note_term(struct evaluation *evaluation, const char *term)
 {
-	const char *mx = argument_of(term, "mx");
-	char name[DNS_NAME_SIZE];
-
 	if (argument_of(term, "exists") != NULL || argument_of(term, "ptr") != NULL)
 		evaluation->void_lookups++; /* for some senders */
 	if (argument_of(term, "include") != NULL || argument_of(term, "redirect") != NULL)
 		evaluation->is_incomplete |= strchr(term, '%') != NULL;
-	if (mx != NULL && strchr("-~?", term[0]) == NULL && read_name(mx, domain, name) &&
-	        settings_claims(evaluation->client->settings, name))
-		evaluation->has_indirect_mx |= evaluation->depth > 0 || strcmp(name, domain) != 0;
+	if (evaluation->depth > 0 && evaluation->own_domain != NULL && strchr(term, ':') != NULL)
+		evaluation->has_indirect_mx |= spf_term_is_own_mx(term, evaluation->own_domain);
 }
 
 /* Returns PASS if the mechanism matches, whatever its qualifier. */
@@ -264,7 +261,7 @@ static enum outcome match(struct evaluation *evaluation, const char *domain, con
 
 	if (needs_lookup(term) && ++evaluation->lookups > LOOKUPS_MAX)
 		return INVALID;
-	note_term(evaluation, domain, term);
+	note_term(evaluation, term);
 	if (argument_of(term, "all") != NULL)
 		return PASS;
 	if (ip4 != NULL || ip6 != NULL)
@@ -464,7 +461,7 @@ static struct evaluation walk(
         struct dns_client client, const char *domain, struct policy policy, uint8_t address_bytes)
 {
 	const struct address nobody = {.length = address_bytes};
-	struct evaluation evaluation = {.client = &client, .address = &nobody};
+	struct evaluation evaluation = {.client = &client, .address = &nobody, .own_domain = domain};
 
 	policy.count = 1; /* as it will be once merged */
 	if (evaluate(&evaluation, domain, &policy) == NO_ANSWER)

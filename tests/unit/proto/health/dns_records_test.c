@@ -349,11 +349,13 @@ static void mx_term_stays_if_mail_may_leave_through_a_tunnel_to_a_relay(void **s
 	struct audited_host *host = &cluster.world.mx_host;
 
 	(void)state;
-	hide_home();
+	policy_host = (struct tls_host){.name = "old.test", .is_in_policy = true};
+	host->status = MX_HOST_ACCEPTS;
 	host->addresses[host->address_count++] = cluster.nodes[ANA].settings.public4;
 	zone.uses_mx = options.is_moving = true;
 	zone.spare_voids = 2;
 	assert_spf("v=spf1 mx -all", "mx_passes_relays");
+	hide_home();
 	publish(BOTH, 0);
 	assert_spf("v=spf1 mx -all", "mx_passes_relays");
 }
