@@ -170,7 +170,7 @@ static json_t *finding_object(
 	set_optional_text(object, "domain", finding->domain);
 	set_optional_text(object, "pool", finding->pool);
 	set_optional_text(object, "host", finding->host);
-	if (type->stage == STAGE_MX && finding->host[0] != '\0')
+	if ((type->stage == STAGE_MX || finding->code == FINDING_MX_HOST_ADDED) && finding->host[0] != '\0')
 		set_integer(object, "preference", finding->preference);
 	set_address(object, "address", &finding->address);
 	if (finding->count > 0)
