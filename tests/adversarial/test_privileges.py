@@ -179,7 +179,7 @@ exit 1
 @pytest.mark.parametrize(
     "program, user, command",
     [
-        ("meshd", "meshd", "meshctl doctor"),
+        ("meshd", "meshd", "meshctl relay-config"),
         ("chgrp", "meshd", "meshctl relay-config"),
         ("meshd-ingress", "meshd-ingress", "meshctl quarantine release 00000001"),
     ],
