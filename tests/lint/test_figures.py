@@ -3,14 +3,14 @@
 
 import math
 
-from tests.bench import page, plot, report
-from tests.bench.report import RATIO, Figure
 from tests.support.build import SOURCE
+from tests.tools.bench import page, plot, report
+from tests.tools.bench.report import RATIO, Figure
 
 
 def test_no_figure_was_edited_by_hand():
     stale = [path for path, text in page.documents(page.load()).items() if path.read_text("utf-8") != text]
-    assert not stale, "run: python3 -m tests.bench.page"
+    assert not stale, "run: python3 -m tests.tools.bench.page"
 
 
 def test_users_see_each_relays_figure_and_only_developers_see_the_target():

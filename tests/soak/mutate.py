@@ -11,7 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.mutation import tree as mutation
+from tests.tools.mutation import tree as mutation
 
 MUTANTS = Path("tests/soak/mutants")
 TARGETS = (

@@ -12,7 +12,7 @@ import contextlib
 import os
 import time
 
-from tests.bench.fast_clock import SharedClock
+from tests.tools.bench.fast_clock import SharedClock
 
 SPEED = 4  # while the sandbox is idle
 STEP_SECONDS = 1  # the most that the clock advances before the servers can react

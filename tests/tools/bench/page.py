@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Writes the recorded figures into the documentation, the plot and the READMEs.
+
+Replaces the text between <!-- NAME --> and <!-- end -->. To do so without running the benchmarks:
+python3 -m tests.tools.bench.page
+"""
+
+import json
+import re
+from typing import NamedTuple
+
+from tests.support.build import SOURCE
+from tests.tools.bench import plot, report
+from tests.tools.bench.report import Figure, number
+
+RECORD = SOURCE / "tests/tools/bench/figures.json"
+SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "doc/dev/benchmarks.md"
+
+# For each README: the summary line, and the thousands and decimal separators.
+_SUMMARIES = {
+    "README.md": (
+        "A STARTTLS message takes {ours} ms of CPU time on the relay and your mail server combined, compared "
+        "with {postfix} ms through a stock Postfix relay ({reusing} ms if it reuses TLS connections). "
+        "See [Performance](doc/reference/performance.md) for latency and memory.",
+        ",.",
+    ),
+    "README.es.md": (
+        "Un mensaje con STARTTLS consume {ours} ms de CPU entre el relay y tu servidor de correo, frente a "
+        "{postfix} ms con un relay Postfix estándar ({reusing} ms si reutiliza las conexiones TLS). La "
+        "latencia y la memoria están en [Rendimiento](doc/reference/performance.md) (en inglés).",
+        ".,",
+    ),
+}
+
+
+class Result(NamedTuple):
+    """The result of one suite."""
+
+    figures: list
+    failed: list  # names of the rows that did not finish
+    machine: str  # a sentence giving the date, version and hardware
+
+
+def save(results, path=RECORD):
+    def encode(result):
+        defaults = Figure._field_defaults.items()
+        figures = [
+            dict(item for item in each._asdict().items() if item not in defaults) for each in result.figures
+        ]
+        return result._replace(figures=figures)._asdict()
+
+    path.write_text(json.dumps({name: encode(result) for name, result in results.items()}, indent=1) + "\n")
+
+
+def load():
+    """Returns the recorded Result of each suite, by its name."""
+    return {
+        name: Result([Figure(**each) for each in result["figures"]], result["failed"], result["machine"])
+        for name, result in json.loads(RECORD.read_text()).items()
+    }
+
+
+def _table(head, rows):
+    lines = [f"| {' | '.join(cells)} |" for cells in (head, *rows)]
+    return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]])
+
+
+def _comparison(by_key):
+    servers = plot.OURS, plot.POSTFIX, plot.REUSING, plot.EXIM
+    rows = [
+        [title, *(number(sides[server]) for server in servers)]
+        for title, sides in plot.groups(by_key).items()
+    ]
+    return _table(["Lower is better", *servers], rows)
+
+
+def _misses(results, figures):
+    lines = [
+        f"- **{each.name}**: {each.measured} (target: {each.target or 'completes'}). "
+        + (f"Profile: {each.profile}." if each.profile else each.note)
+        for each in figures
+        if each.is_missed
+    ]
+    lines += [f"- `{row}` did not finish." for result in results.values() for row in result.failed]
+    return "\n".join(line.strip() for line in lines) or "None."
+
+
+def _profiles(figures):
+    unique = {}  # the CPU ratios share their profiles
+    for each in figures:
+        unique.setdefault(each.profile, each)
+    rows = [[each.name, each.measured, each.profile] for each in unique.values() if each.profile]
+    return _table(["Measurement", "Result", "Breakdown"], rows)
+
+
+def _fill(path, blocks):
+    """Returns the document with its blocks filled in. Blocks without figures are left empty."""
+
+    def replace(match):
+        text = f"\n{blocks[match[2]]}\n\n" if match[2] in blocks else ""
+        return f"{match[1]}{text}{match[3]}"
+
+    return re.sub(r"(<!-- (\w+) -->\n).*?(<!-- end -->)", replace, path.read_text("utf-8"), flags=re.S)
+
+
+def documents(results):
+    """Maps each document's path to its expected text."""
+    figures = [figure for result in results.values() for figure in result.figures]
+    by_key = {figure.key: figure for figure in figures if figure.key}
+    blocks = {name: f"{report.table(each.figures)}\n\n{each.machine}" for name, each in results.items()}
+    blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
+    if relay := results.get("relay"):
+        blocks["comparison"] = f"{_comparison(by_key)}\n\n{relay.machine}"
+    if idle := results.get("idle"):
+        # The figures without a profile only check the measurement itself.
+        rows = [[each.name, each.measured] for each in idle.figures if each.profile]
+        blocks["idle_cost"] = f"{_table(['Measurement', 'Result'], rows)}\n\n{idle.machine}"
+    texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
+    texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
+
+    if cpu := by_key.get("cpu_starttls_postfix"):
+        servers = {"ours": plot.OURS, "postfix": plot.POSTFIX, "reusing": plot.REUSING}
+        for name, (summary, separators) in _SUMMARIES.items():
+            local = str.maketrans(",.", separators)
+            values = {key: number(cpu.sides[server]).translate(local) for key, server in servers.items()}
+            texts[SOURCE / name] = _fill(SOURCE / name, {"figures": summary.format(**values)})
+    return texts
+
+
+def write():
+    for path, text in documents(load()).items():
+        path.write_text(text, "utf-8")
+
+
+if __name__ == "__main__":
+    write()

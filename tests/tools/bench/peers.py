@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The relays we compare against. Each forwards one domain to the home's mail server over TLS."""
+
+from tests.tools.bench.lab import create_certificate, enable_tls
+
+# Exim passes each recipient and the message on while the sender waits, and returns the server's verdict.
+# It does not load the system's CA bundle, since none of the relays depends on a CA.
+_EXIM_CONF = """primary_hostname = {host}
+daemon_smtp_ports = 25
+smtp_accept_max = 200
+smtp_connect_backlog = 100
+tls_advertise_hosts = *
+tls_certificate = /etc/ssl/certs/ssl-cert-snakeoil.pem
+tls_privatekey = /etc/exim4/key.pem
+tls_verify_certificates =
+keep_environment =
+acl_smtp_rcpt = rcpt
+
+begin acl
+rcpt:
+  accept domains = {domain}
+         control = cutthrough_delivery
+  defer
+
+begin routers
+home:
+  driver = manualroute
+  route_list = {domain} {server}
+  transport = home
+
+begin transports
+home:
+  driver = smtp
+  hosts_require_tls = *
+  tls_resumption_hosts = *
+  tls_try_verify_hosts =
+  tls_verify_certificates =
+"""
+
+
+def _disable_delayed_acks(machine, address):
+    """Otherwise a connection can stall for 40 ms after its TLS handshake. Our ingress uses TCP_QUICKACK."""
+    for route in machine.sh("ip -4 route show proto kernel").splitlines():
+        if address in route.split():
+            machine.sh(f"ip route change {route.replace('linkdown', '')} quickack 1")
+
+
+def start_postfix(machine, domain, server):
+    """Starts a typical store-and-forward backup MX with Debian's defaults.
+
+    in_flow_delay and client name lookups are disabled, as they are on our relay.
+    """
+    _disable_delayed_acks(machine, machine.vpn)  # toward the sender, this would cause a stall instead
+    enable_tls(machine)
+    machine.sh(
+        f"postconf -e relay_domains={domain} 'transport_maps = inline:{{{domain}=relay:[{server}]}}' "
+        "smtp_tls_security_level=encrypt in_flow_delay=0 smtpd_peername_lookup=no && "
+        "systemctl start postfix"
+    )
+
+
+def start_reusing_postfix(machine, domain, server):
+    """Like start_postfix(), but keeps TLS connections to the home open between messages."""
+    machine.sh(
+        f"postconf -e smtp_tls_connection_reuse=yes smtp_connection_cache_destinations={server} && "
+        "postconf -M 'tlsproxy/unix = tlsproxy unix - - n - 0 tlsproxy'"
+    )
+    start_postfix(machine, domain, server)
+
+
+def reused_share(machine):
+    """Returns the fraction of Postfix's deliveries that reused a connection, according to its log."""
+    deliveries = [line for line in machine.read("/var/log/mail.log").splitlines() if "status=sent" in line]
+    return sum("conn_use=" in line for line in deliveries) / len(deliveries)
+
+
+def start_exim(machine, domain, server):
+    """Needs install_exim() first."""
+    for address in (machine.vpn, machine.public):
+        _disable_delayed_acks(machine, address)
+    create_certificate(machine)
+    machine.sh(
+        "install -o Debian-exim -m 400 /etc/ssl/private/ssl-cert-snakeoil.key /etc/exim4/key.pem && "
+        "install -d -o Debian-exim -g Debian-exim /var/log/exim4"
+    )
+    machine.write("/etc/exim4/exim4.conf", _EXIM_CONF.format(host=machine.host, domain=domain, server=server))
+    machine.sh("systemctl start exim4")
+
+
+def has_only_cut_through(machine):
+    """Exim silently queues a message if it cannot cut through. Its log then has => instead of >>."""
+    log = machine.read("/var/log/exim4/mainlog")
+    return " >> " in log and " => " not in log
