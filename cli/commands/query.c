@@ -171,12 +171,12 @@ enum exit_status command_codes(struct cli *cli)
 	for (enum finding_code code = FINDING_NONE + 1; code < FINDING_CODES; code++) {
 		const struct finding_type *type = finding_type(code);
 		struct message_template template = message_template_find(type->name, "", "");
+		bool has_remedy = template.remedy != NULL || template.remedy_passages != NULL;
 
-		INVARIANT(template.code != NULL &&
-		          (template.remedy == NULL) == (type->severity == SEVERITY_INFO));
+		INVARIANT(template.code != NULL && has_remedy == (type->severity != SEVERITY_INFO));
 		json_array_append_new(list, json_pack("{s:s, s:s, s:b}", "code", type->name, "kind",
 		                                    type->stage != STAGE_NONE ? "diagnosis" : "warning",
-		                                    "has_remedy", template.remedy != NULL));
+		                                    "has_remedy", has_remedy));
 	}
 	(void)cli;
 	output_init(true, false); /* this command prints JSON even without --json */

@@ -33,8 +33,10 @@ struct message_template message_template_find(const char *code, const char *deta
 	if (template.headline == NULL)
 		template.headline = general->headline;
 	template.remedy = general->remedy;
+	template.remedy_passages = general->remedy_passages;
 	template.removal_remedy = general->removal_remedy;
 	template.self_remedy = general->self_remedy;
+	template.self_remedy_passages = general->self_remedy_passages;
 	template.unknown_member = general->unknown_member;
 	return template;
 }

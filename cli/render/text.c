@@ -250,7 +250,6 @@ char *fill_template(const char *template, const json_t *values)
 	const char *rest = template != NULL ? _(template) : "";
 	char *text = NULL;
 	size_t length = 0;
-	bool has_skipped_line = false;
 	FILE *out = open_memstream(&text, &length);
 
 	MEMORY(out != NULL);
@@ -265,14 +264,7 @@ char *fill_template(const char *template, const json_t *values)
 		snprintf(name, sizeof name, "%.*s", (int)(end - rest - 1), rest + 1);
 		fputs(field_text(values, name), out);
 		rest = end + 1;
-		if (json_is_false(json_object_get(values, name))) {
-			has_skipped_line = true;
-			rest += strcspn(rest, "\n");
-			rest += *rest == '\n';
-		}
 	}
 	fclose(out);
-	if (length > 0 && text[length - 1] == '\n' && has_skipped_line) /* the last line was skipped */
-		text[length - 1] = '\0';
 	return text;
 }

@@ -126,7 +126,7 @@ def refusals(server, key_line_of):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_each_command_in_a_message_is_accepted(refusals, language):
-    texts = [re.sub(r"\{(if \w+|remote)\}", "", text) for text in messages(language)]
+    texts = [text.replace("{remote}", "") for text in messages(language)]
     texts = [text for text in texts if not text.startswith("#")]  # comments for the files that init writes
     assert refusals(find(TYPED, [*texts, *untranslated_texts(), *screens(language)])) == {}
 
