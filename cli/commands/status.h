@@ -6,7 +6,7 @@
 
 #include "cli/cli.h"
 
-/* Waits about a minute for any friend to connect, and reports the outcome. `name` is for display. */
+/* Waits about a minute for any friend to connect, and reports it. `name` is NULL if there are several. */
 void status_wait_for_friend(const struct cli *cli, const char *name);
 
 /* Runs the tests, and prints the DNS records if they are the next step, or else the status. */

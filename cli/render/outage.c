@@ -14,11 +14,16 @@ struct name_list relay_names(const json_t *relays)
 	for (size_t i = 0; i < count; i++) {
 		const json_t *relay = json_array_get(relays, i);
 		bool has_our_name = field_flag(relay, "is_friend") || field_flag(relay, "is_self");
-		const char *separator = i + 1 < count ? ", " : _(" and ");
+		const char *name = has_our_name ? field_text(relay, "name") : _("a former friend");
+		struct name_list earlier = names;
 		size_t length = strlen(names.text);
 
-		snprintf(names.text + length, sizeof names.text - length, "%s%s", i > 0 ? separator : "",
-		        has_our_name ? field_text(relay, "name") : _("a former friend"));
+		if (i > 0 && i + 1 == count)
+			/* TRANSLATORS: ends a list, as in "ana, paz and rosa". */
+			snprintf(names.text, sizeof names.text, _("%s and %s"), earlier.text, name);
+		else
+			snprintf(names.text + length, sizeof names.text - length, "%s%s", i > 0 ? ", " : "",
+			        name);
 	}
 	return names;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/render/summary.h"
 
+#include <string.h>
+
 #include "cli/i18n.h"
 #include "cli/net_option.h"
 #include "cli/render/age.h"
@@ -13,26 +15,38 @@ struct summary {
 	bool has_rows;
 };
 
-/* Prints item `index` of a list of `count` names. */
-static void print_list_item(FILE *out, size_t index, size_t count, const char *name)
+/* Adds item `index` of a list of `count` names. */
+static void add_item(struct short_list *list, size_t index, size_t count, const char *name)
 {
-	if (index < NAMES_SHOWN)
-		fprintf(out, "%s%s", index > 0 ? ", " : "", name);
-	else if (index == NAMES_SHOWN)
-		fprintf(out, _(" and %zu more"), count - NAMES_SHOWN);
+	size_t length = strlen(list->text);
+
+	if (index < NAMES_SHOWN) {
+		snprintf(
+		        list->text + length, sizeof list->text - length, "%s%s", index > 0 ? ", " : "", name);
+	} else if (index == NAMES_SHOWN) {
+		struct short_list shown = *list;
+
+		snprintf(
+		        list->text, sizeof list->text, _("%s and %zu more"), shown.text, count - NAMES_SHOWN);
+	}
 }
 
-void print_names(FILE *out, const json_t *list, const char *field)
+struct short_list list_names(const json_t *list, const char *field)
 {
+	struct short_list names = {""};
+
 	for (size_t i = 0; i < json_array_size(list); i++)
-		print_list_item(out, i, json_array_size(list), field_word(json_array_get(list, i), field));
+		add_item(&names, i, json_array_size(list), field_word(json_array_get(list, i), field));
+	return names;
 }
 
-void print_members(FILE *out, const json_t *members)
+struct short_list list_members(const json_t *members)
 {
+	struct short_list names = {""};
+
 	for (size_t i = 0; i < json_array_size(members); i++)
-		print_list_item(
-		        out, i, json_array_size(members), member_label(json_array_get(members, i)).text);
+		add_item(&names, i, json_array_size(members), member_label(json_array_get(members, i)).text);
+	return names;
 }
 
 /* Starts a row on a new line. Before the first row, the newline leaves a blank line. */
@@ -67,13 +81,12 @@ static void print_domains_row(struct summary *summary, const json_t *domains)
 	if (json_array_size(working) > 0) {
 		begin_row(summary, json_array_size(working) == json_array_size(domains) ? _("Domains:")
 		                                                                        : _("Domains OK:"));
-		print_names(summary->out, working, "domain");
+		fputs(list_names(working, "domain").text, summary->out);
 	}
 	if (json_array_size(as_backup) > 0) {
 		begin_row(summary, "");
-		fputs(_("(relays are only the backup MX for "), summary->out);
-		print_names(summary->out, as_backup, "domain");
-		fputc(')', summary->out);
+		fprintf(summary->out, _("(relays are only the backup MX for %s)"),
+		        list_names(as_backup, "domain").text);
 	}
 	json_decref(as_backup);
 	json_decref(working);
@@ -82,13 +95,14 @@ static void print_domains_row(struct summary *summary, const json_t *domains)
 static void print_outbound_row(struct summary *summary, const json_t *outbound)
 {
 	json_t *exits = filter_by_state(json_object_get(outbound, "exits"), "verified");
+	const char *state = evidence_word(field_text(outbound, "state"));
 
 	begin_row(summary, _("Outbound:"));
-	fputs(evidence_word(field_text(outbound, "state")), summary->out);
-	if (json_array_size(exits) > 0 && !field_equals(outbound, "state", "broken")) {
-		fputs(_(", via "), summary->out);
-		print_names(summary->out, exits, "name");
-	}
+	if (json_array_size(exits) > 0 && !field_equals(outbound, "state", "broken"))
+		/* TRANSLATORS: for example, "OK, via ana, paz". */
+		fprintf(summary->out, _("%s, via %s"), state, list_names(exits, "name").text);
+	else
+		fputs(state, summary->out);
 	if (json_object_get(outbound, "sent_age_s") == NULL)
 		fputs(_(" (no mail sent yet)"), summary->out);
 	else /* an old date may be the only sign that the smarthost setting was lost */
@@ -121,7 +135,7 @@ static void print_relaying_row(struct summary *summary, const json_t *view)
 	if (json_array_size(serves) == 0 && queued <= 0 && !field_flag(view, "offers_relay"))
 		return;
 	begin_row(summary, _("Relaying for:"));
-	print_members(out, serves);
+	fputs(list_members(serves).text, out);
 	if (json_array_size(serves) == 0)
 		fputs(_("no one"), out);
 	if (queued > 0)
@@ -164,8 +178,7 @@ static void print_trust_row(struct summary *summary, const json_t *view)
 	if (json_array_size(json_object_get(view, "relay_paths")) == 0 || json_array_size(publishers) == 0)
 		return;
 	begin_row(summary, _("DNS control:"));
-	print_members(summary->out, publishers);
-	fputs(_(" and the domain registrars"), summary->out);
+	fprintf(summary->out, _("%s and the domain registrars"), list_members(publishers).text);
 }
 
 static void print_quarantine_row(struct summary *summary, const json_t *view)

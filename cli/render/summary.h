@@ -10,8 +10,13 @@
 /* Prints a blank line and the summary, or nothing if the server has no role. */
 void print_summary(FILE *out, const json_t *view);
 
-/* Prints the string `field` of each object in `list`, comma-separated. Long lists end with "and N more". */
-void print_names(FILE *out, const json_t *list, const char *field);
+/* A comma-separated list, returned by value. Long lists end with "and N more". */
+struct short_list {
+	char text[2048];
+};
 
-/* Like print_names(), but prints the member_label() of each member. */
-void print_members(FILE *out, const json_t *members);
+/* Lists the string `field` of each object in `list`. */
+struct short_list list_names(const json_t *list, const char *field);
+
+/* Lists the member_label() of each member. */
+struct short_list list_members(const json_t *members);

@@ -38,8 +38,8 @@ static void write_connection(FILE *out, const json_t *friend)
 	html(out, "<td><span class='state %s'>%s</span>", is_connected ? TONE_GOOD : TONE_BAD,
 	        is_connected ? _("connected") : _("not connected"));
 	if (!is_connected && json_object_get(friend, "heard_age_s") != NULL) {
-		html(out, "<small>");
-		html_text(out, _(", seen %s"), ago_label(field_integer(friend, "heard_age_s")).text);
+		html(out, "<small>, ");
+		html_text(out, _("seen %s"), ago_label(field_integer(friend, "heard_age_s")).text);
 		html(out, "</small>");
 	}
 	html(out, "</td>");
@@ -76,7 +76,7 @@ static void write_trusted_parties(FILE *out, const json_t *status)
 	html(out, "<div class='note' id='trusted'>%s<ul><li>",
 	        _("You must trust the following, who could each intercept or block all your mail:"));
 	html_text(out, _("  the registrars of your domains and of %s\n"), field_text(status, "pool"));
-	html(out, "</li><li>%s", _("  the publishers: "));
+	html(out, "</li><li>%s ", _("  the publishers:"));
 	for (size_t i = 0; i < json_array_size(publishers); i++)
 		html(out, "%s%s", i > 0 ? ", " : "", member_label(json_array_get(publishers, i)).text);
 	if (only_link != NULL) {

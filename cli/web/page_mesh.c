@@ -229,11 +229,13 @@ static void write_caption(FILE *out, size_t omitted)
 {
 	html(out, "<p class='note'>%s<br>",
 	        _("Each line is a friendship. Only your own links are tested; members report the rest."));
-	if (omitted > 0)
+	if (omitted > 0) {
 		html_text(out,
-		        ngettext("Only friends are drawn, and %zu member is left out. ",
-		                "Only friends are drawn, and %zu members are left out. ", omitted),
+		        ngettext("Only friends are drawn, and %zu member is left out.",
+		                "Only friends are drawn, and %zu members are left out.", omitted),
 		        omitted);
+		html(out, " ");
+	}
 	html(out, "%s</p>\n", _("For the full list, run: meshctl members"));
 }
 

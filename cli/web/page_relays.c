@@ -194,6 +194,7 @@ static void write_flow_diagram(FILE *out, const json_t *status, const struct wee
 	html(out, "<div class='path' style='--relays: %d'>\n", (int)week->relay_count);
 	html(out, "<p class='end plain'><b>%s</b><small>", "Internet");
 	html_text(out, ngettext("%lu message", "%lu messages", total), total);
+	/* TRANSLATORS: a caption below a number of messages. */
 	html(out, "<br>%s</small></p>\n", _("in 7 days"));
 	write_bands(out, week, 0, false);
 	html(out, "<ul>\n");

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Translation in C and in the shell, without a generated Spanish locale."""
 
+import re
 import subprocess
 
 import pytest
+
+from tests.support.languages import catalog, messages
 
 SPANISH = "es_AR.UTF-8"
 
@@ -71,3 +74,24 @@ def test_shell_falls_back_to_english_without_the_package(blank, removal):
 def test_only_untranslated_messages_fall_back_to_english(blank):
     assert blank.ok("--help", lang=SPANISH) != blank.ok("--help")
     assert run_lib(blank, 'info "A new message about %s." luz', SPANISH) == "A new message about luz.\n"
+
+
+@pytest.mark.parametrize(
+    "pattern",
+    [
+        pytest.param(r"\{if\b", id="contains a condition"),
+        pytest.param(r"\A([,;:.] | \w)", id="continues another message"),
+        pytest.param(r"[ ,(]\Z", id="stops in mid-sentence"),
+        pytest.param(r"[a-z]{2}%s|\}\{", id="takes a suffix"),
+    ],
+)
+def test_each_message_can_be_translated_on_its_own(pattern):
+    assert [message for message in messages("en") if re.search(pattern, message)] == []
+
+
+@pytest.mark.translation
+def test_translations_use_only_the_placeholders_of_the_original():
+    """msgfmt checks only printf formats, and an unknown {placeholder} prints nothing."""
+    for forms in filter(None, catalog("es")):
+        original, *others = (set(re.findall(r"\{.*?\}", form)) for form in forms)
+        assert all(placeholders <= original for placeholders in others), forms
