@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Findings about pool signatures, DS records, and DANE for local domains (doc/dev/diagnosis.md).
+ * Findings about pool signatures, DS records, and DANE for local domains.
  *
  * Signatures matter only if the pool has a DS record. A name server is blamed only if the DS set validates;
  * otherwise our own clock or resolver may be at fault.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Interprets the audit of a local domain (doc/dev/diagnosis.md). A sender may pick any name server and any MX
+ * Interprets the audit of a local domain. A sender may pick any name server and any MX
  * host, so a single one that breaks delivery is a failure even if all the others work.
  *
  * The audit runs on this machine, which may see different DNS data than senders do (split horizon). If there

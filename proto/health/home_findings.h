@@ -3,7 +3,7 @@
  * Diagnoses STAGE_MTA: can this machine accept mail for a local domain and deliver it to a mailbox?
  *
  * The evidence is the ingress's postmaster probe, the mail server's replies to real messages, its queue (if
- * the driver can list it), and the local relay's queue. See doc/dev/diagnosis.md.
+ * the driver can list it), and the local relay's queue.
  *
  * Pure.
  */

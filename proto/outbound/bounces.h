@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Counts outbound messages and the bounces that exits return for them (doc/dev/diagnosis.md).
+ * Counts outbound messages and the bounces that exits return for them.
  *
  * Exits do not report successful deliveries, so bounces are the only evidence of how receivers treat our
  * mail. A series of bounces raises a warning. Mail to other domains doesn't end the series, because one large

@@ -237,7 +237,7 @@ def test_rejected_backlog_is_quarantined_without_bounces(community):
     assert not community.mail.bounces()
     answer_pepe_with(community, "dunno")
     community["ana"].sh("meshctl check")
-    # After rejections, luz's MTA is only verified again once it accepts a message (doc/dev/diagnosis.md).
+    # After rejections, luz's MTA is only verified again once it accepts a message.
     smtp.send(f"marta@{LUZ}", sender=EXTERNAL_SENDER, to=community["ana"].public, machine=community.external)
 
 

@@ -4,7 +4,8 @@
  *
  * A MASQUERADE rule without an output interface also applies to loopback, making every client look local and
  * therefore trusted. Querying conntrack needs CAP_NET_ADMIN, so we inspect the server's end of the connection
- * instead. Sockets in containers are not visible; for those we send ourselves a test datagram.
+ * instead. Sockets in containers are not visible; for those we send ourselves a test datagram. That test
+ * misses rules that match only TCP to the container, or only its bridge.
  */
 #pragma once
 
