@@ -300,9 +300,11 @@ def test_unsigned_provider_gets_no_tlsa_query(net, job, mx, failures, status, ha
     host(net, {ONE: records}, parent=parent, is_parent_signed=True, key=key)
     net.zones[TWO] = [Zone("plain.example", f"mail A {TWO}\n{alias}")]
     net.tamper[TWO] = fail = failing(*failures)
-    net.tamper[RESOLVER] = (
-        lambda reply, is_tcp: fail(reply, is_tcp) if "plain" in str(reply.question) else None
-    )
+
+    def fail_in_unsigned_zone(reply, is_tcp):
+        return fail(reply, is_tcp) if "plain" in str(reply.question) else None
+
+    net.tamper[RESOLVER] = fail_in_unsigned_zone
     [answer] = job("dane-lookup", domains=[DOMAIN])["answers"]
     assert (answer["status"], [each["has_tlsa"] for each in answer["hosts"]]) == (status, has_tlsa)
     if has_tlsa == [False]:
