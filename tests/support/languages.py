@@ -40,7 +40,7 @@ def messages(language):
 
 
 def documents(language, pattern="*.md"):
-    """Returns the paths of the matching files in the top directory and doc/."""
-    paths = {*SOURCE.glob(pattern), *SOURCE.glob(f"doc/**/{pattern}")}
+    """Returns the paths of the matching files in the top directory, doc/ and tests/."""
+    paths = {*SOURCE.glob(pattern), *SOURCE.glob(f"doc/**/{pattern}"), *SOURCE.glob(f"tests/{pattern}")}
     spanish = {SOURCE / "README.es.md", *SOURCE.glob("doc/es/**/*")}
     return sorted(paths & spanish if language == "es" else paths - spanish)
