@@ -257,18 +257,13 @@ def test_dane_needs_a_signed_mx_set_and_a_signed_tlsa_record(net, job):
     records = f"@ MX 1 b\n@ MX 2 a\n@ MX 3 a\n@ MX 4 c.plain.example.\n@ MX 5 .\n_25._tcp.a {tlsa}"
     host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}\nplain NS ns", is_parent_signed=True, key=key)
     net.zones[TWO] = [Zone("plain.example", f"{MX}\n_25._tcp.c {tlsa}")]
-    signed, plain = job("dane-lookup", domains=[DOMAIN, "plain.example"])["answers"]
-    assert (signed["status"], plain) == (
-        "signed",
-        {"domain": "plain.example", "status": "unsigned", "hosts": []},
-    )
+    signed, plain = (job("domain-audit", zone=zone)["dane"] for zone in (DOMAIN, "plain.example"))
+    assert (signed["status"], plain) == ("signed", {"status": "unsigned", "hosts": []})
     hosts = [(each["name"], each["has_tlsa"]) for each in signed["hosts"]]
     assert hosts == [(f"a.{DOMAIN}", True), (f"b.{DOMAIN}", False), ("c.plain.example", False)]
     for kind in ("TLSA", "MX"):
         net.zones[ONE][0].exceptions = {kind: Zone(DOMAIN, "")}
-        assert job("dane-lookup", domains=[DOMAIN])["answers"] == [
-            {"domain": DOMAIN, "status": "unknown", "hosts": []}
-        ]
+        assert job("domain-audit", zone=DOMAIN)["dane"] == {"status": "unknown", "hosts": []}
 
 
 @pytest.mark.parametrize(
@@ -280,7 +275,7 @@ def test_dane_is_seen_as_senders_see_it(net, job, records, name, local):
     key, records = Key(), f"{records}\n_25._tcp.{name}. TLSA 3 1 1 {'ab' * 32}"
     host(net, {ONE: records}, parent=f"luz DS {key.ds(DOMAIN)}", is_parent_signed=True, key=key)
     net.cache = [Zone(DOMAIN, local)] if local else []
-    assert job("dane-lookup", domains=[DOMAIN])["answers"][0]["hosts"] == [{"name": name, "has_tlsa": True}]
+    assert job("domain-audit", zone=DOMAIN)["dane"]["hosts"] == [{"name": name, "has_tlsa": True}]
 
 
 @pytest.mark.parametrize(
@@ -305,10 +300,11 @@ def test_unsigned_provider_gets_no_tlsa_query(net, job, mx, failures, status, ha
         return fail(reply, is_tcp) if "plain" in str(reply.question) else None
 
     net.tamper[RESOLVER] = fail_in_unsigned_zone
-    [answer] = job("dane-lookup", domains=[DOMAIN])["answers"]
+    audit = job("domain-audit", zone=DOMAIN)
+    answer = audit["dane"]
     assert (answer["status"], [each["has_tlsa"] for each in answer["hosts"]]) == (status, has_tlsa)
     if has_tlsa == [False]:
-        assert [each["dane"] for each in job("domain-audit", zone=DOMAIN)["tls"]["hosts"]] == ["absent"]
+        assert [each["dane"] for each in audit["tls"]["hosts"]] == ["absent"]
         assert "_25._tcp" not in str(net.queries)
 
 

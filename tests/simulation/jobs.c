@@ -111,6 +111,7 @@ static void run_domain_audit(const struct job_call *call)
 	struct audited_server *server = array_add(&audit->servers, &audit->server_count, sizeof *server);
 
 	audit->security = DELEGATION_UNSIGNED;
+	audit->dane.status = DANE_UNSIGNED;
 	SET_TEXT(server->name, "ns.registrar.example");
 	server->has_answered = domain == NULL || domain->outage_until_ms <= call->world->now_ms;
 	if (domain != NULL && server->has_answered && call->world->pool_count == 0)
@@ -217,19 +218,6 @@ static void run_pool_dnssec(const struct job_call *call)
 
 		copy->address = call->request->pool_dnssec.servers[i];
 		check_copy(world, pool, copy);
-	}
-}
-
-/* The members' own domains are not signed. */
-static void run_dane_lookup(const struct job_call *call)
-{
-	struct dane_result *result = &call->result->dane;
-
-	for (unsigned i = 0; i < call->request->domains.count; i++) {
-		struct dane_answer *answer = array_add(&result->answers, &result->count, sizeof *answer);
-
-		SET_TEXT(answer->domain, call->request->domains.names[i]);
-		answer->status = DANE_UNSIGNED;
 	}
 }
 
@@ -561,7 +549,6 @@ void job_run(
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
 	        [JOB_DOMAIN_AUDIT] = run_domain_audit,
-	        [JOB_DANE_LOOKUP] = run_dane_lookup,
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
 	        [JOB_ROUTE_MAPS] = run_route_maps,

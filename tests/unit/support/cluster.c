@@ -39,12 +39,6 @@ static struct node *node_at(const struct address *address)
 
 /* --- Jobs --- */
 
-static void answer_dane(struct dane_result *result)
-{
-	*result = (struct dane_result){array_copy(&cluster.world.dane, 1, sizeof cluster.world.dane), 1};
-	finding_set_name(result->answers->domain, "luz.test");
-}
-
 static void answer_mx(struct mx_result *result)
 {
 	struct mx_answer *answer = allocate(1, sizeof *answer);
@@ -83,6 +77,7 @@ static void answer_audit(const struct job_request *request, struct domain_audit 
 {
 	answer_static_hosts(request, audit);
 	audit->security = cluster.world.has_ds ? DELEGATION_SIGNED : DELEGATION_UNSIGNED;
+	audit->dane = cluster.world.dane;
 	for (unsigned i = 0; i < 2; i++) {
 		struct audited_server *server =
 		        array_add(&audit->servers, &audit->server_count, sizeof *server);
@@ -270,8 +265,6 @@ static void answer_job(struct node *node, const struct effect *effect)
 
 	if (result.type == JOB_MX_LOOKUP)
 		answer_mx(&result.mx);
-	else if (result.type == JOB_DANE_LOOKUP)
-		answer_dane(&result.dane);
 	else if (result.type == JOB_DOMAIN_AUDIT)
 		answer_audit(effect->request, &result.domain_audit);
 	else if (result.type == JOB_DELEGATION)

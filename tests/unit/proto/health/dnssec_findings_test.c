@@ -157,7 +157,7 @@ static void reports_host_without_tlsa_when_dane_is_expected(void **state)
 	assert_warnings(LUZ, "mx_without_tlsa luz.test a.test");
 	cluster.world.dane.host_count = 1;
 	assert_warnings(LUZ, "");
-	cluster_wait(2 * job_types[JOB_DANE_LOOKUP].task.interval_ms / 1000);
+	cluster_wait(2 * job_types[JOB_DOMAIN_AUDIT].task.steady_ms / 1000);
 	assert_warnings(LUZ, "mx_without_tlsa luz.test a.test");
 	cluster.world.mx[0] = (struct mx_record){10, "a.test"};
 	assert_warnings(LUZ, "");

@@ -92,16 +92,15 @@ static void adds_caveat_to_mx_advice_if_dane_is_unknown(void **state)
 	assert_null(expect_after(20, "mx_elsewhere")->detail);
 }
 
-static void retries_failed_dane_lookup_quickly(void **state)
+static void failed_dane_lookup_keeps_the_last_result(void **state)
 {
 	(void)state;
-	expect_for_mx(old_mx, no_record, "mx_elsewhere");
-	expect_after(120, "mx_elsewhere"); /* let the lookups after the MX change finish */
-	core_check(cluster.nodes[LUZ].core, cluster.now);
-	expect_after(1, "mx_elsewhere");
 	cluster.world.dane = (struct dane_answer){
 	        .status = DANE_SIGNED, .hosts = {{"mail.luz.test", true}}, .host_count = 1};
-	expect_after(10, "mx_would_lose_dane");
+	expect_for_mx(old_mx, no_record, "mx_would_lose_dane");
+	cluster.world.dane = (struct dane_answer){.status = DANE_UNKNOWN};
+	core_check(cluster.nodes[LUZ].core, cluster.now);
+	expect_after(20, "mx_would_lose_dane");
 }
 
 static void a_second_pool_helps_only_if_the_mx_names_it(void **state)
@@ -510,7 +509,7 @@ UNIT_MAIN(CLUSTER_TEST(new_home_is_unverified_while_relay_holds_earlier_mail),
         CLUSTER_TEST(a_working_path_is_logged_once), CLUSTER_TEST(distinguishes_each_mx_mistake),
         CLUSTER_TEST(does_not_suggest_mx_that_breaks_dane_or_mta_sts),
         CLUSTER_TEST(adds_caveat_to_mx_advice_if_dane_is_unknown),
-        CLUSTER_TEST(retries_failed_dane_lookup_quickly),
+        CLUSTER_TEST(failed_dane_lookup_keeps_the_last_result),
         CLUSTER_TEST(a_second_pool_helps_only_if_the_mx_names_it),
         CLUSTER_TEST(an_mx_for_mta_sts_must_name_a_friend),
         CLUSTER_TEST(treats_member_with_our_name_as_old_server),

@@ -89,8 +89,6 @@ static void answer_for_new_domain(enum node_index node, struct job_result *resul
 	struct mx_answer *answer;
 
 	(void)node;
-	if (result->type == JOB_DANE_LOOKUP)
-		finding_set_name(result->dane.answers->domain, "new.test");
 	if (result->type != JOB_MX_LOOKUP)
 		return;
 	answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
