@@ -673,8 +673,27 @@ static void a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not(void **
 	assert_non_null(cluster_warning(LUZ, FINDING_DOMAIN_UNCLAIMED));
 }
 
+static void hide_queue_and_keep_mx_cached(enum node_index node, struct job_result *result)
+{
+	(void)node;
+	if (result->type == JOB_HOME_QUEUE)
+		result->error = JOB_ERROR_FAILED;
+	if (result->type == JOB_DOMAIN_AUDIT)
+		result->domain_audit.resolver_answers = true;
+}
+
+static void a_note_about_the_server_does_not_hide_dead_name_servers(void **state)
+{
+	(void)state;
+	cluster.tamper = hide_queue_and_keep_mx_cached;
+	cluster.world.mx_status = MX_LOOKUP_NO_ANSWER;
+	assert_warnings(LUZ, "dns_only_by_resolver/parent_answers luz.test ns.luz.test: SERVFAIL");
+	cluster_raise_alert(LUZ, FINDING_DNS_ONLY_BY_RESOLVER);
+}
+
 UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
         CLUSTER_TEST(reports_host_status_as_warnings),
+        CLUSTER_TEST(a_note_about_the_server_does_not_hide_dead_name_servers),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
         CLUSTER_TEST(an_unsafe_server_behind_the_relay_needs_action),
         CLUSTER_TEST(a_cause_explains_only_its_own_subject), CLUSTER_TEST(finding_causes_have_no_cycle),
