@@ -25,13 +25,6 @@ static const struct audited_server *published_records(const struct domain_audit 
 	return &none;
 }
 
-static bool is_own_name(const struct context *ctx, const char *name)
-{
-	uint8_t key[KEY16_SIZE];
-
-	return key16_parse_label(name, key) && memcmp(key, ctx->key, KEY16_SIZE) == 0;
-}
-
 static bool has_invalid_certificate(const struct audited_domain *entry, const char *name)
 {
 	const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, name);
@@ -80,7 +73,7 @@ static const char *find_rejected_primary(
 	for (unsigned i = 0; i < zone->record_count; i++) {
 		const struct mx_record *record = &zone->records[i];
 
-		if (is_own_name(ctx, record->host)) {
+		if (key16_is_label_of(ctx->key, record->host)) {
 			own_name = record->host;
 		} else if (!is_abandoned(inputs, entry, record) &&
 		           (primary == NULL || record->preference == primary->preference)) {
@@ -156,7 +149,7 @@ static void check_enforced_policy(struct warning_scan *scan, const struct audite
 	if (rejected != NULL) {
 		struct finding *finding = warn(scan, FINDING_MX_STS_UNCOVERED, entry->domain, rejected);
 
-		if (is_own_name(scan->ctx, rejected))
+		if (key16_is_label_of(scan->ctx->key, rejected))
 			finding->detail = "only_mx";
 		else if (has_invalid_certificate(entry, rejected))
 			finding->detail = "certificate";
@@ -301,7 +294,7 @@ static enum sts_step step_with_policy(struct planner *planner)
 	}
 	if (has_earlier_problem(planner))
 		return STS_STEP_BLOCKED;
-	if (rejected != NULL && !is_own_name(planner->ctx, rejected))
+	if (rejected != NULL && !key16_is_label_of(planner->ctx->key, rejected))
 		planner->rejected = rejected;
 	plan_policy(planner);
 	if (planner->differs && planner->plan.pattern_count > 0 && (planner->relay_count > 0 || is_urgent))

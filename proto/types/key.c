@@ -142,3 +142,10 @@ bool key16_parse_label(const char *host, uint8_t out[KEY16_SIZE])
 
 	return host[length] == '.' && key16_parse(host, length, out);
 }
+
+bool key16_is_label_of(const uint8_t key[KEY16_SIZE], const char *host)
+{
+	uint8_t label[KEY16_SIZE];
+
+	return key16_parse_label(host, label) && memcmp(label, key, KEY16_SIZE) == 0;
+}
