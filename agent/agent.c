@@ -68,7 +68,7 @@ static void apply_config(struct agent *agent, struct config *config)
 	agent->has_config = true;
 	settings->vpn_key = vpn_config_read_key(&agent->paths, &settings->vpn.address);
 	settings->has_relay_queue = config_has_relay_queue(&agent->paths);
-	settings->has_asked_for_move = config_has_asked_for_move(&agent->paths);
+	settings->has_asked_for_port25 = config_has_asked_for_port25(&agent->paths);
 	settings->ingress.port = config->ingress_port;
 	memcpy(settings->dnskey, agent->dnskey, DNSKEY_SIZE);
 	read_pins(agent, settings);

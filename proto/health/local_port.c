@@ -3,7 +3,7 @@
 
 static bool is_relay_setup_unfinished(const struct settings *settings)
 {
-	return settings->has_asked_for_move && !settings_has_relay_mta(settings) &&
+	return settings->has_asked_for_port25 && !settings_has_relay_mta(settings) &&
 	       settings->domain_count > 0;
 }
 

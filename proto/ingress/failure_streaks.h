@@ -19,8 +19,7 @@ enum {
 	STREAK_GAP_S = 2 * 3600,  /* a longer pause ends a streak; Postfix retries every 70 minutes */
 	RETRY_STUCK_S = 2 * 3600, /* greylisting accepts a retry well before this */
 	RETRY_GAP_S = 7 * 3600,   /* Exim retries at least every 6 hours */
-	ERROR_GAP_S =
-	        2 * 86400, /* a longer pause ends a series of server errors; allows for a quiet domain */
+	ERROR_GAP_S = 2 * 86400,  /* a longer pause ends a series of server errors */
 };
 
 /* Records the server's reply to a message, or a 4xx or 5xx reply to RCPT. `now_s` is wall-clock time. */

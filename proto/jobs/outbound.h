@@ -72,11 +72,8 @@ struct spf_result {
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
-	/* A record that it includes or redirects to authorizes the domain's MX hosts.
-	 */
-	bool has_indirect_mx;
-	/* How many more lookups it may take, and how many may find no address (RFC 7208 4.6.4). 0 if unknown.
-	 */
+	bool has_indirect_mx; /* an included or redirected record authorizes the domain's MX hosts */
+	/* Lookups left, in all and of those that may find no address (RFC 7208 4.6.4). 0 if unknown. */
 	unsigned spare_lookups, spare_voids4, spare_voids6;
 };
 

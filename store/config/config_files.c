@@ -101,7 +101,7 @@ bool config_has_relay_queue(const struct paths *paths)
 	return access(paths->relay_queue, F_OK) == 0 || errno != ENOENT;
 }
 
-bool config_has_asked_for_move(const struct paths *paths)
+bool config_has_asked_for_port25(const struct paths *paths)
 {
 	return access(path_join(paths->etc, ROLLBACK_FILE).text, F_OK) == 0;
 }
@@ -112,7 +112,7 @@ uint64_t config_stamp(const struct paths *paths)
 	static const char *const key_files[] = {TLS_KEY_FILE, MX_KEY_FILE, NEXT_MX_KEY_FILE};
 	uint64_t stamp = config_has_relay_queue(paths);
 
-	stamp = stamp * HASH_FACTOR + config_has_asked_for_move(paths);
+	stamp = stamp * HASH_FACTOR + config_has_asked_for_port25(paths);
 	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++)
 		stamp = stamp * HASH_FACTOR + file_stamp(path_join(paths->etc, key_files[i]).text);
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++)

@@ -44,8 +44,8 @@ enum config_source config_load_effective(
 /* Returns true unless the relay's queue directory is known not to exist. */
 bool config_has_relay_queue(const struct paths *paths);
 
-/* Returns the value for settings.has_asked_for_move. */
-bool config_has_asked_for_move(const struct paths *paths);
+/* Returns true if `setup relay` has asked the mail server to leave port 25. */
+bool config_has_asked_for_port25(const struct paths *paths);
 
 /* Returns a value that changes whenever a configuration file, TLS key or config_has_*() result does. */
 uint64_t config_stamp(const struct paths *paths);
