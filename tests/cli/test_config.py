@@ -97,7 +97,8 @@ def test_enabling_relay_suggests_setup(server):
 def test_relay_cannot_add_domain_until_mail_server_leaves_port_25(server):
     server.ok("config", "set", "public_address", "203.0.113.21")
     server.ok("config", "set", "relay", "yes")
-    assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")
+    advice = server.refuses("domain", "add", "luz.example")
+    assert "Run this command at home" in advice and "meshctl config set home localhost 26" in advice
     server.ok("config", "set", "home", "localhost", "26")
     server.ok("domain", "add", "luz.example")
     assert "port 2527" in server.refuses("config", "set", "home", "localhost", "2527")

@@ -49,14 +49,6 @@ def test_warns_about_an_idn_that_relays_cannot_convert(server):
     assert "deferred until it bounces" in server.ok("domain", "add", "xn--ls8h.example")
 
 
-def test_relay_without_mailboxes_points_to_the_home(server):
-    server.ok("config", "set", "public_address", "auto")
-    server.ok("config", "set", "relay", "yes")
-    assert "Run this command at home" in server.refuses("domain", "add", "luz.example")
-    server.ok("config", "set", "home", "localhost", "26")
-    server.ok("domain", "add", "luz.example")
-
-
 def test_pool_cannot_be_added_as_domain(server):
     server.append("meshd.conf", "pool mx.libre.example\n")
     assert "cannot have mailboxes" in server.refuses("domain", "add", "mx.libre.example")
