@@ -68,7 +68,8 @@ class _Session(socketserver.BaseRequestHandler):
             getattr(self, f"_on_{verb.lower()}", self._on_other)(line)
 
     def _send(self, reply):
-        self.request.sendall(reply.replace("\n", "\r\n").encode() + b"\r\n")
+        for part in [reply] if isinstance(reply, str) else reply:
+            self.request.sendall(part.replace("\n", "\r\n").encode() + b"\r\n")
 
     def _reply(self, stage, default):
         """Sends the scripted reply for a stage, or else the default. Returns whether it was the default."""
@@ -99,6 +100,8 @@ class _Session(socketserver.BaseRequestHandler):
     def _start_tls(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.server.certificate.chain, self.server.certificate.key)
+        if self.server.refuses_client_certificates:
+            context.verify_mode = ssl.CERT_OPTIONAL  # asks for one, but trusts none
         self.request = context.wrap_socket(self.request, server_side=True)
         self.stream, self.is_encrypted = self.request.makefile("rb"), True
 
@@ -139,11 +142,12 @@ class Server(socketserver.ThreadingTCPServer):
 
     If it has a certificate it offers STARTTLS or, with `has_implicit_tls`, begins with TLS. `replies`
     overrides its reply at a stage: "greeting", "EHLO", "HELO", "STARTTLS", "EHLO in TLS", "MAIL", "RCPT" or
-    "end of DATA".
+    "end of DATA". A reply is a string, or an iterator over its lines.
     """
 
     has_implicit_tls = False
     is_down_for_milter = False  # if set, accept only mail from the relay's queue
+    refuses_client_certificates = False
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
     allow_reuse_port = True  # the relay listens on the wildcard address
