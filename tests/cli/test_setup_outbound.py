@@ -64,7 +64,7 @@ class Setup:
             **variables,
         }
         lines = (share / "setup/smarthost-config.sh").read_text()
-        self.write(lines="smtpd_conf=./smtpd.conf exim_config_dir=./exim4\n" + lines)
+        self.write(lines="smtpd_conf=./smtpd.conf exim_config_dir=./exim4 postfix_config_dir=.\n" + lines)
         text = (share / script).read_text().replace('"$share/setup/smarthost-config.sh"', "./lines")
         code = f'. {share}/lib.sh\nas_meshd() {{ "$@"; }}\n{text}'
         done = subprocess.run(
@@ -191,6 +191,7 @@ def test_untested_exit_is_not_called_ready(setup):
     [
         ("postfix", "echo '127.0.0.25 mesh:{}' >"),
         ("opensmtpd", "echo 'mesh mesh:{}' >"),
+        ("mox", "IPs:\n  \t\t\t- 127.0.0.1\n  \t\tSMTP:"),  # the listener without TLS
         ("mox", "\n  \t\t\t\tPassword: {}\n"),
         (
             "docker-mailserver",
@@ -207,6 +208,22 @@ def test_prints_settings_for_each_server(setup, server, line):
     assert line.format(setup.password()) in output and output.endswith("status 0")
 
 
+@pytest.mark.parametrize("server, count", [("postfix", 2), ("opensmtpd", 1)])
+def test_printed_commands_keep_passwords_from_other_users(setup, server, count):
+    commands = re.findall(r"^  (.*>\./.*)", setup.run("--server", server), re.M)
+    subprocess.run(
+        ["sh", "-ec", "\n".join(["umask 022; PATH=bin:$PATH", *commands])], cwd=setup.directory, check=True
+    )
+    assert [path.stat().st_mode & 0o077 for path in setup.directory.glob("*smarthost*")] == count * [0]
+
+
+def test_password_cannot_inject_into_printed_commands(setup):
+    setup.run()
+    (setup.etc / "smarthost-password").write_text("';reboot;'\n")
+    output = setup.run("--server", "postfix")
+    assert "reboot" not in output and "unsupported characters" in output
+
+
 def test_detects_server_except_in_container_image(setup):
     setup.write(ss='LISTEN 0 9 *:25 *:* users:(("smtpd",pid=7,fd=3))\n')
     assert "restart opensmtpd" in setup.run()
@@ -218,11 +235,11 @@ def test_detects_server_except_in_container_image(setup):
 def test_keeps_postfix_password_maps_and_removes_conflicting_settings(setup):
     assert "postconf -X" not in setup.run("--server", "postfix")
     setup.write(
-        **{"postconf.smtp_sasl_password_maps": "texthash:/etc/postfix/smarthost, hash:/etc/old\n"},
+        **{"postconf.smtp_sasl_password_maps": "texthash:./smarthost, hash:/etc/old\n"},
         **{"postconf.smtp_tls_wrappermode": "yes\n", "postconf.default_transport": "error\n"},
     )
     output = setup.run("--server", "postfix")
-    assert "maps = texthash:/etc/postfix/smarthost, hash:/etc/old'" in output
+    assert "maps = texthash:./smarthost, hash:/etc/old'" in output
     assert "-X smtp_tls_wrappermode default_transport\n" in output
 
 
@@ -242,7 +259,9 @@ def test_prints_no_postfix_commands_if_postconf_fails(setup, parameter):
     assert "postconf -e" not in output and setup.password() not in output
 
 
-@pytest.mark.parametrize("before, after", [("", "may"), ("dane", "dane"), ("secure", "may")])
+@pytest.mark.parametrize(
+    "before, after", [("", "may"), ("encrypt", "encrypt"), ("dane", "dane"), ("secure", "may")]
+)
 def test_postfix_keeps_a_tls_level_that_works(setup, before, after):
     setup.write(
         **{"postconf.smtp_tls_security_level": before, "postconf.smtp_sasl_mechanism_filter": "login"}

@@ -2,6 +2,7 @@
 """`meshctl setup home` leaves the mail server unchanged, and the driver lists its recipients."""
 
 import os
+import re
 
 import pytest
 
@@ -143,6 +144,15 @@ class TestPostfix(HomeSuite):
 @pytest.mark.sandbox(seconds=5)
 class TestExim(HomeSuite):
     mta_class = servers.Exim
+
+    def test_smarthost_settings_keep_verifying_other_servers(self, mta):
+        script = f". {mta.share}/setup/smarthost-config.sh; print_exim_macro | sh -e; update-exim4.conf"
+        run("sh", "-ec", script, cwd="/etc/exim4")
+        options = run("exim4", "-bP", "transport", "remote_smtp_smarthost").stdout
+        hosts = re.search("^tls_verify_hosts = (.*)", options, re.M)[1]
+        for address, is_verified in ("127.0.0.25", "no"), (servers.SENDER_MX, "yes"):
+            condition = "${if match_ip{%s}{%s}{yes}{no}}" % (address, hosts)
+            assert run("exim4", "-be", condition).stdout.strip() == is_verified
 
 
 @pytest.mark.sandbox(seconds=3)
