@@ -61,9 +61,10 @@ fail_to_start() {
 		%s" "$(quote "$(grep . "$scratch/log" | tail -n 2)")"
 }
 
+# wait_for_tunnel COMMAND...: retries the command until it succeeds, while the VPN's process is running.
 wait_for_tunnel() {
 	tries=100
-	until ip link show dev "$tunnel" >/dev/null 2>&1; do
+	until "$@" >/dev/null 2>&1; do
 		[ $((tries -= 1)) -gt 0 ] || fail_to_start
 		kill -0 "${children##* }" 2>/dev/null || fail_to_start
 		sleep 0.1

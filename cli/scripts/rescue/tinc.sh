@@ -47,7 +47,7 @@ start_tunnel() {
 	trap 'exit $LINK_LOST' USR2
 	start env RESCUE_PID=$$ tincd --config="$directory" --pidfile="$directory/pid" --no-detach
 	tincd_pid=$!
-	wait_for_tunnel
+	wait_for_tunnel ip link show dev "$tunnel"
 	configure_tunnel || fail_to_start
 }
 
