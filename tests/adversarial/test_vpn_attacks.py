@@ -12,6 +12,7 @@ import pytest
 
 from tests.adversarial.hostile_tinc import Link, node_name
 from tests.e2e.clock import Clock
+from tests.e2e.intruder import Intruder
 from tests.e2e.scenario import wait_for_pool
 from tests.support import smtp
 from tests.support.community import SECONDS, UNITS, Community
@@ -204,3 +205,10 @@ def test_friend_cannot_relay_after_restoring_a_relays_backup(community):
     community["luz"].vpn = address
     assert_eva_cannot_relay(community)
     assert "25, 2587" not in community["luz"].read("/run/loaded.nft")
+
+
+def test_a_relay_opens_only_two_more_ports(community):
+    """SPEC 3.6"""
+    intruder = Intruder(community["eva"], victim=community["ana"], bystander=community["rosa"])
+    with intruder.reconfigured("tinc"):
+        intruder.assert_reaches_only(community["ana"], "ping", 25, 2525, 2587, 10655)

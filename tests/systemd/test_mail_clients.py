@@ -11,6 +11,7 @@ import http.client
 import imaplib
 import smtplib
 import socket
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -238,10 +239,19 @@ def test_submission_relays_only_after_a_login(world):
 
 
 def test_the_vps_can_neither_claim_a_private_address_nor_reach_port_25(vps):
-    vps.sh("ip address add 10.1.2.3/32 dev lo")
+    private = ("10.1.2.3", "100.64.2.3", "169.254.2.3", "172.20.2.3", "192.168.200.3")
+    vps.sh(" && ".join(f"ip address add {address}/32 dev lo" for address in private))
     wait_until("its public address connects", lambda: connects(vps, VPS, TUNNEL_HOME, 587))
-    assert not connects(vps, "10.1.2.3", TUNNEL_HOME, 587)
+    with ThreadPoolExecutor(len(private)) as pool:
+        assert not any(pool.map(lambda source: connects(vps, source, TUNNEL_HOME, 587), private))
     assert not connects(vps, VPS, TUNNEL_HOME, 25)
+
+
+def test_the_vps_is_not_a_router_even_if_ufw_allows_it(world, vps):
+    vps.sh("iptables -I FORWARD -j ACCEPT")
+    world.external.sh(f"ip route add {TUNNEL_HOME} via {VPS}")
+    assert not connects(world.external, PHONE, TUNNEL_HOME, 587)
+    vps.sh("iptables -D FORWARD 1")
 
 
 def test_a_ban_hits_only_the_guesser(world):
