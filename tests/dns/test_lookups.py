@@ -38,8 +38,7 @@ def serve(machine, zone, records):
     """Makes the machine authoritative for this one zone, at all its addresses. The TTL is a day."""
     machine.write("/etc/nsd/zone", f"$ORIGIN {zone}.\n$TTL {DAY}\n@ SOA ns hostmaster 1 1 1 1 5\n{records}\n")
     machine.write("/etc/nsd/nsd.conf", f"zone:\n    name: {zone}\n    zonefile: /etc/nsd/zone\n")
-    machine.sh("systemctl restart nsd")  # returns before NSD has read the zone
-    wait_until(f"NSD serves {zone}", lambda: machine.run("dig", "+short", "@127.0.0.1", zone, "SOA"))
+    machine.sh("systemctl restart nsd")
 
 
 def delegate(world, zone, **servers):

@@ -64,7 +64,7 @@ def test_delegation_job_detects_compromised_name_server(c):
     ana.write("/etc/nsd/thief.zone", "\n".join(records) + "\n")
     ana.write("/etc/nsd/nsd.conf.d/meshd.conf", f"zone:\n name: {POOL}\n zonefile: /etc/nsd/thief.zone\n")
     ana.sh("systemctl restart nsd")
-    wait_until("the name server gives the thief's address", lambda: c.dig(name, "A", ana.public) == [THIEF])
+    assert c.dig(name, "A", ana.public) == [THIEF]
     [pool] = run_job(c["luz"], "delegation", pools=[{"pool": POOL, "own_name": name}])["pools"]
     assert pool["servers"][-1]["own_addresses"] == [THIEF, THIEF6]
 

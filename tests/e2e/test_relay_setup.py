@@ -208,9 +208,6 @@ def test_setup_asks_for_one_certificate_with_all_mx_names(community):
     ana.write("/etc/second/sni", f"{second} /etc/second/key /etc/second/cert\n")
     ana.sh("postmap -F hash:/etc/second/sni; postconf -e tls_server_sni_maps=hash:/etc/second/sni")
     ana.sh("systemctl reload postfix")
-    wait_until(
-        "it is served", lambda: served_certificate(community, "ana", second) == ana.read("/etc/second/cert")
-    )
     assert f"stop delivering to: {second}\n" in run_expecting_failure(ana, SETUP)
     with ana.terminal("meshctl", "setup", "relay") as terminal:
         terminal.read_until("Make these changes?")

@@ -7,6 +7,7 @@ A machine resembles a fresh Debian install, with a private network, host name, /
 
 import contextlib
 import ctypes
+import glob
 import os
 import re
 import shlex
@@ -82,7 +83,17 @@ class Machine:
         sandbox.write(self.path(path), text, mode)
 
     def run(self, *argv, input=None, check=True):
-        """Runs a program as root. Returns its stdout and stderr. With `check`, fails if the program does."""
+        """Runs a program as root. Returns its stdout and stderr. With `check`, fails if the program does.
+
+        If the program starts or reloads a service, also waits until that has taken effect.
+        """
+        try:
+            return self._run(*argv, input=input, check=check)
+        finally:
+            if glob.glob(self.path("/run/unsettled/*")):
+                self._run("systemctl", "settle")
+
+    def _run(self, *argv, input=None, check=True):
         environment = {"PATH": os.environ["PATH"]}  # for the prefix, which needs no locale
         done = sandbox.run(*self._prefix(), *argv, input=input, check=False, cwd="/", env=environment)
         if check and done.returncode != 0:

@@ -83,7 +83,6 @@ def serve_copy(community, machine):
     machine.write("/etc/nsd/nsd.conf.d/luz.conf", nsd_zone(LUZ, "/etc/nsd/luz"))
     machine.write("/etc/nsd/luz", community.registrar.read(f"/etc/nsd/{LUZ}.zone"))
     machine.sh("systemctl restart nsd")
-    wait_until(f"{machine.name} answers", lambda: machine.sh(f"dig +short +tries=1 @127.0.0.1 {LUZ} SOA"))
 
 
 def delete_mx(community, finding):
@@ -184,7 +183,7 @@ def test_split_horizon_dns_is_not_an_outage(community, zone):
         + f"forward-zone:\nname: .\nforward-addr: {RESOLVER}\n",
     )
     luz.sh("systemctl start unbound; echo nameserver 127.0.0.1 >/etc/resolv.conf")
-    wait_until("luz sees the inside view", lambda: "mail.lan" in luz.sh(f"dig +tries=1 {LUZ} MX"))
+    assert "mail.lan" in luz.sh(f"dig {LUZ} MX")
     check(community, "luz", OK)
     luz.run("nft", "add table ip lan; add chain ip lan out { type filter hook output priority 0; }")
     luz.run("nft", f"add rule ip lan out ip daddr {REGISTRAR} th dport 53 reject")

@@ -15,7 +15,8 @@ pytestmark = [pytest.mark.sandbox(seconds=290), pytest.mark.usefixtures("fast_cl
 def luz(community):
     """luz's machine, without a firewall before and after the test."""
     yield community["luz"]
-    community["luz"].sh("ufw disable; pkill -F /run/firewalld.pid; nft flush ruleset", check=False)
+    stop_firewalld = "start-stop-daemon --stop --retry 60 --pidfile /run/firewalld.pid"
+    community["luz"].sh(f"ufw disable; {stop_firewalld}; nft flush ruleset", check=False)
 
 
 @pytest.mark.remedy("home_unreachable", "doctor:firewall_blocks")

@@ -19,7 +19,7 @@ QUOTA = 3  # messages
 def set_content_filter(community, action):
     """Makes luz's MTA apply this action at end of DATA. None removes the filter."""
     change = f"-e {END_OF_DATA}=check_client_access,static:{action}" if action else f"-X {END_OF_DATA}"
-    community.run("luz", f"postconf {change}; systemctl restart postfix")  # a reload would take a moment
+    community.run("luz", f"postconf {change}; systemctl restart postfix")  # also ends open sessions
 
 
 def queue_behind_filter(community, count, *relays):

@@ -4,10 +4,7 @@
 import pytest
 
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
-from tests.e2e.scenario import LUZ
-from tests.support import smtp
 from tests.support.community import RELAY
-from tests.support.sandbox import wait_until
 from tests.support.world import RESOLVER
 
 pytestmark = [pytest.mark.sandbox(seconds=170), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
@@ -52,8 +49,6 @@ def test_keeps_relays_in_dns_when_all_reject(community, operator):
 
     for relay in ("ana", "rosa"):
         edit_relay(community, "smtpd_sender_restrictions = check_client_access static:{550 5.7.1 No}", relay)
-        connection = {"to": community[relay].public, "machine": community.external}
-        wait_until(f"{relay} has reloaded", lambda: smtp.rcpt(f"marta@{LUZ}", **connection)[0] == "5")
     community["luz"].sh("meshctl check", check=False)
     for relay in ("ana", "rosa"):
         wait_for_state(community, relay, "broken")

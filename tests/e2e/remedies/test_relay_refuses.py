@@ -6,10 +6,9 @@ import pytest
 from tests.e2e.operator import DETECTION_SECONDS
 from tests.e2e.remedies.relay_faults import edit_relay, expect_withdrawal, relay_path, wait_for_state
 from tests.e2e.scenario import LUZ
-from tests.support import smtp
 from tests.support.community import RELAY, SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, RESOLVER
+from tests.support.world import RESOLVER
 
 pytestmark = [pytest.mark.sandbox(seconds=340), pytest.mark.ordered, pytest.mark.usefixtures("fast_clock")]
 
@@ -34,13 +33,7 @@ def test_never_publishes_new_relay_that_rejects_mail(community):
         seen.update(community.published_relays("luz"))
         return relay_path(community, "rosa")["standing"] == "canaries_fail"
 
-    def refuses():
-        """An old smtpd could still accept a canary until the reload completes."""
-        to = community["rosa"].public
-        return "Go away" in smtp.rcpt(f"marta@{LUZ}", EXTERNAL_SENDER, to=to, machine=community.external)
-
     edit_relay(community, f"smtpd_recipient_restrictions = {REFUSE_ALL}")
-    wait_until("rosa refuses", refuses, interval=1)
     community.run("luz", "meshctl friend deny rosa")
     community.wait_for_relays("luz", ["ana"])
     community.run("luz", "meshctl friend allow rosa")

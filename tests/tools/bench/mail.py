@@ -286,10 +286,10 @@ def failover(lab):
     def stop(relay):
         for what, units in (("all services", f"{UNITS} {RELAY}"), ("only Postfix", RELAY)):
             time.sleep(5)  # let it run for a while first
-            lab[relay].sh(f"systemctl stop {units} >/dev/null 2>&1 &")
+            stopping = lab[relay].start("systemctl", "stop", *units.split())
             seconds = seconds_until_withdrawn(relay, 60)
             yield Figure(f"DNS withdrawal: relay stops {what}", seconds, "s", at_most=5, is_timed=True)
-            time.sleep(1)
+            stopping.wait()
             lab[relay].sh(f"systemctl start {RELAY} {MESHD}")
             sandbox.wait_until(f"{relay} is back in the zone", lambda: is_published(relay))
 

@@ -4,7 +4,6 @@
 import statistics
 import time
 
-from tests.support import sandbox
 from tests.support.world import NET
 from tests.tools.bench.growth import Publisher
 from tests.tools.bench.report import Figure
@@ -28,7 +27,7 @@ def run(options):
     publisher = Publisher(options.build)
     publisher.load(SIZE)
     publisher.ana.sh(f"systemctl start meshd-web@{NET}")
-    sandbox.wait_until("the page is served", lambda: publisher.ana.sh(PAGE))
+    publisher.ana.sh(PAGE)  # warm-up
     for name, row in ROWS.items():
         median = statistics.median(elapsed_ms(publisher.ana, *row) for _ in range(ROUNDS))
         yield Figure(f"{name} with {SIZE:,} members", median, "ms", at_most=1000, is_timed=True)
