@@ -81,6 +81,7 @@ _UNITS = {
     "meshd-relay-guard": "port guard",
     "postfix": "Postfix",
     "exim4": "Exim",
+    "haproxy": "HAProxy",
     "nsd": "NSD",
 }
 

@@ -20,13 +20,15 @@ SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "
 _SUMMARIES = {
     "README.md": (
         "A STARTTLS message takes {ours} ms of CPU time on the relay and your mail server combined, compared "
-        "with {postfix} ms through a stock Postfix relay ({reusing} ms if it reuses TLS connections). "
+        "with {postfix} ms through a stock Postfix relay ({reusing} ms if it reuses TLS connections) "
+        "and {tunnel} ms through a tunnel. "
         "See [Performance](doc/reference/performance.md) for latency and memory.",
         ",.",
     ),
     "README.es.md": (
         "Un mensaje con STARTTLS consume {ours} ms de CPU entre el relay y tu servidor de correo, frente a "
-        "{postfix} ms con un relay Postfix estándar ({reusing} ms si reutiliza las conexiones TLS). La "
+        "{postfix} ms con un relay Postfix estándar ({reusing} ms si reutiliza las conexiones TLS) y "
+        "{tunnel} ms con un túnel. La "
         "latencia y la memoria están en [Rendimiento](doc/reference/performance.md) (en inglés).",
         ".,",
     ),
@@ -66,7 +68,7 @@ def _table(head, rows):
 
 
 def _comparison(by_key):
-    servers = plot.OURS, plot.POSTFIX, plot.REUSING, plot.EXIM
+    servers = plot.OURS, *plot.PEERS
     rows = [
         [title, *(number(sides[server]) for server in servers)]
         for title, sides in plot.groups(by_key).items()
@@ -119,7 +121,7 @@ def documents(results):
     texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 
     if cpu := by_key.get("cpu_starttls_postfix"):
-        servers = {"ours": plot.OURS, "postfix": plot.POSTFIX, "reusing": plot.REUSING}
+        servers = {"ours": plot.OURS, "postfix": plot.POSTFIX, "reusing": plot.REUSING, "tunnel": plot.TUNNEL}
         for name, (summary, separators) in _SUMMARIES.items():
             local = str.maketrans(",.", separators)
             values = {key: number(cpu.sides[server]).translate(local) for key, server in servers.items()}

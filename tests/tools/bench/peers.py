@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relays we compare against. Each forwards one domain to the home's mail server over TLS."""
+"""The relays we compare against. Each forwards one domain to the home's mail server."""
 
 from tests.tools.bench.lab import create_certificate, enable_tls
 
@@ -35,6 +35,24 @@ home:
   tls_resumption_hosts = *
   tls_try_verify_hosts =
   tls_verify_certificates =
+"""
+
+PROXY_PORT = 10025  # where the home's mail server expects the PROXY protocol
+
+# Like the other relays, HAProxy logs each session.
+_HAPROXY_CONF = """global
+  maxconn 200
+  log stdout daemon
+
+listen smtp
+  mode tcp
+  log global
+  option tcplog
+  timeout connect 5s
+  timeout client 5m
+  timeout server 5m
+  bind :25
+  server home {server}:{port} send-proxy
 """
 
 
@@ -85,6 +103,19 @@ def start_exim(machine, domain, server):
     )
     machine.write("/etc/exim4/exim4.conf", _EXIM_CONF.format(host=machine.host, domain=domain, server=server))
     machine.sh("systemctl start exim4")
+
+
+def start_haproxy(machine, _domain, server):
+    """Forwards port 25 as a TCP stream, so TLS ends at the home. Needs the haproxy package."""
+    _disable_delayed_acks(machine, machine.vpn)
+    machine.write("/etc/haproxy/haproxy.cfg", _HAPROXY_CONF.format(server=server, port=PROXY_PORT))
+    machine.sh("systemctl start haproxy")
+
+
+def accept_proxy_protocol(home):
+    """Adds the listener for start_haproxy() to the home's Postfix. Needs a reload."""
+    service = f"{PROXY_PORT} inet n - y - - smtpd -o smtpd_upstream_proxy_protocol=haproxy"
+    home.sh(f"postconf -M '{PROXY_PORT}/inet = {service}'")
 
 
 def has_only_cut_through(machine):

@@ -4,7 +4,8 @@
 from tests.tools.bench.report import number
 
 OURS, POSTFIX, REUSING = "correomesh", "stock Postfix", "Postfix with TLS reuse"
-EXIM, DIRECT = "Exim cutthrough", "no relay"
+EXIM, TUNNEL, DIRECT = "Exim cutthrough", "HAProxy tunnel", "no relay"
+PEERS = POSTFIX, REUSING, EXIM, TUNNEL
 
 # Maps a figure's key to the title of its group, and of its row in the comparison table.
 _TITLES = {

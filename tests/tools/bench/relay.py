@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares our relay with Postfix and Exim relays (peers.py), all forwarding to the same home.
+"""Compares our relay with Postfix, Exim and an HAProxy tunnel (peers.py), all forwarding to the same home.
 
 Every machine has a disk with a real fsync. Each entry in ROWS yields figures.
 """
@@ -18,11 +18,11 @@ from tests.tools.bench import peers
 from tests.tools.bench.cgroups import CpuMeter, MemoryLimit
 from tests.tools.bench.disk import Disk
 from tests.tools.bench.lab import MESHD, MESSAGE_BYTES, ROUND_TRIP_MS, SESSIONS, Lab, in_parallel, text_of
-from tests.tools.bench.plot import DIRECT, EXIM, OURS, POSTFIX, REUSING
+from tests.tools.bench.plot import DIRECT, EXIM, OURS, PEERS, POSTFIX, REUSING, TUNNEL
 from tests.tools.bench.report import RATIO, Figure, isolated, number, profile, ratio
 from tests.tools.bench.usage import private_mib_by_program
 
-SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", DIRECT: "luz"}
+SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", TUNNEL: "tunnel", DIRECT: "luz"}
 RECIPIENT = "marta@luz.example"
 MAIL_FROM, RCPT_TO = f"MAIL FROM:<{EXTERNAL_SENDER}>", f"RCPT TO:<{RECIPIENT}>"
 RCPT_TO_UNKNOWN = "RCPT TO:<marta@unknown.example>"
@@ -39,15 +39,23 @@ def build_lab(options):
         if machine.name == "exim":
             machine.install_exim()
             machine.sh("mkdir /etc/postfix")  # for Disk
+        if machine.name == "tunnel":
+            machine.add_packages("haproxy")
         if machine.name in SERVERS.values():
             Disk(machine, options.build)
             machine.sh(f"ln -s /run/relay.log {RELAY_LOG}")  # its journal is in memory
 
     lab = Lab(options.build, {"luz": ["rosa"]}, prepare, options.quick)
-    starters = {POSTFIX: peers.start_postfix, REUSING: peers.start_reusing_postfix, EXIM: peers.start_exim}
+    starters = {
+        POSTFIX: peers.start_postfix,
+        REUSING: peers.start_reusing_postfix,
+        EXIM: peers.start_exim,
+        TUNNEL: peers.start_haproxy,
+    }
     for address_number, (server, start) in enumerate(starters.items(), 61):
         start(lab.add_machine(SERVERS[server], address_number, "bridge"), "luz.example", lab["luz"].vpn)
-    # Exim opens one connection to the home per inbound session.
+    peers.accept_proxy_protocol(lab["luz"])
+    # Exim and HAProxy open one connection to the home per inbound session.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
     lab["luz"].sh("postconf -e in_flow_delay=0; systemctl reload postfix")
     lab.external.sh("; ".join(f"ip address add {address}/32 dev lo" for address in CLIENT_ADDRESSES))
@@ -126,7 +134,12 @@ def cpu_time(lab):
         totals = {server: [each.total() for each in batches[server, uses_tls]] for server in SERVERS}
         sides = {server: statistics.mean(values) for server, values in totals.items()}
         parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
-        for peer, key, at_most in ((POSTFIX, "postfix", limit), (REUSING, "reuse", None), (EXIM, "exim", 1)):
+        for peer, key, at_most in (
+            (POSTFIX, "postfix", limit),
+            (REUSING, "reuse", None),
+            (EXIM, "exim", 1),
+            (TUNNEL, "tunnel", None),
+        ):
             ratios = [ours / theirs for ours, theirs in zip(totals[OURS], totals[peer])]
             yield Figure(
                 f"CPU per message {'with' if uses_tls else 'without'} STARTTLS vs. {peer}",
@@ -166,7 +179,7 @@ def distance(lab):
         return accepted_ms, 1000 * (lab.take_mail("luz", 1) - began)
 
     with lab.added_latency("luz", ROUND_TRIP_MS):
-        for server in (OURS, POSTFIX, REUSING, EXIM):
+        for server in (OURS, *PEERS):
             samples = [time_message(server) for _ in range(count)]
             accepted[server], delivered[server] = map(statistics.median, zip(*samples))
     assert peers.has_only_cut_through(lab["exim"])
@@ -199,7 +212,7 @@ def peak_memory(lab, server):
 
 def memory(lab):
     ours = peak_memory(lab, OURS)
-    others = {server: peak_memory(lab, server).total() for server in (POSTFIX, REUSING, EXIM)}
+    others = {server: peak_memory(lab, server).total() for server in PEERS}
     name, sides = f"Relay memory with {OPEN_SESSIONS} sessions", {OURS: ours.total(), **others}
     yield compared(name, sides, "MiB", at_most=350, profile=profile(ours), key="memory")
 
