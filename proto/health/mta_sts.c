@@ -67,7 +67,7 @@ static const char *find_rejected_primary(
         const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
-	const struct mx_record *primary = NULL;
+	int primary = -1; /* an index into the records */
 	const char *own_name = NULL;
 
 	for (unsigned i = 0; i < zone->record_count; i++) {
@@ -76,14 +76,14 @@ static const char *find_rejected_primary(
 		if (key16_is_label_of(ctx->key, record->host)) {
 			own_name = record->host;
 		} else if (!is_abandoned(inputs, entry, record) &&
-		           (primary == NULL || record->preference == primary->preference)) {
+		           (primary < 0 || record->preference == zone->records[primary].preference)) {
 			if (!mx_tls_policy_omits(&entry->last_policy, record->host) &&
 			        !has_invalid_certificate(entry, record->host))
 				return NULL;
-			primary = record;
+			primary = (int)i;
 		}
 	}
-	return own_name != NULL && primary != NULL ? primary->host : own_name;
+	return own_name != NULL && primary >= 0 ? zone->records[primary].host : own_name;
 }
 
 /*
