@@ -58,6 +58,13 @@ def skip_days(community, clock, days):
     clock.restart_meshd()
 
 
+def skip_alert_delay(community, clock):
+    """Takes small steps. After a jump, the ingress briefly appears to be down, which postpones the alert."""
+    for _ in range(14):
+        community.check("luz")  # refreshes the ingress's report, which is valid for two minutes
+        clock.skip(0.75)
+
+
 def wait_until_green(community):
     def is_green():
         for name in ("vps", "luz"):
@@ -162,7 +169,7 @@ def test_alerts_when_last_outside_message_is_too_old(community, clock):
     community.wait_for_finding("luz", "relay_unreached")
     community.wait_for_status("luz", "received outside mail 4d")
     community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
-    clock.skip(11)
+    skip_alert_delay(community, clock)
     (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)
     assert f"postmaster@{LUZ}" in alert.partition("\n\n")[2]
 
