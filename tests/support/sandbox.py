@@ -190,6 +190,17 @@ def wait_until(what, predicate, seconds=WAIT_SECONDS, interval=0.3):
         clock.sleep(interval)
 
 
+def kill(*criteria):
+    """Kills the processes that match pgrep's `criteria`, and waits until their parents have reaped them.
+
+    Until then, a parent may hand a new connection to a child that is about to die.
+    """
+    _assert_inside()
+    pids = run("pgrep", *criteria).stdout.split()
+    run("kill", "-KILL", *pids, check=False)  # an idle process may have just exited
+    wait_until("they are gone", lambda: set(pids).isdisjoint(os.listdir("/proc")), interval=0.02)
+
+
 # --- diagnostics ---
 
 
