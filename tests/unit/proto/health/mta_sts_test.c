@@ -120,6 +120,7 @@ static void omitted_backup_is_harmless_while_the_primary_works(void **state)
 	expect(FINDING_NONE, STS_STEP_POLICY);
 	hosts[SERVER].certificate = CERTIFICATE_INVALID;
 	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_CERTIFICATE);
+	assert_string_equal(plan().host, hosts[SERVER].name);
 	hosts[RELAY].is_in_policy = true;
 	assert_int_equal(problem(), FINDING_NONE);
 }
@@ -222,6 +223,7 @@ static void dead_old_server_does_not_satisfy_the_policy(void **state)
 	expect(FINDING_NONE, STS_STEP_POLICY);
 	cluster.world.mx_host.status = MX_HOST_UNREACHABLE;
 	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
+	assert_string_equal(cluster_warning(LUZ, FINDING_MX_STS_UNCOVERED)->detail, "only_mx");
 }
 
 static void deleting_the_record_does_not_end_a_cached_policy(void **state)
