@@ -66,6 +66,13 @@ def test_invitation_sets_pool_and_first_friend(blank, key_line_of):
     assert blank.key_line().endswith(" mx.libre.example") and blank.key_line() in output
 
 
+@pytest.mark.parametrize("options", ["--deny", "--deny --allow", "--allow --deny"])
+def test_denied_inviter_is_not_allowed(blank, key_line_of, options):
+    blank.init(*options.split(), key_line_of("ana"))
+    entry = blank.read("friends").split()
+    assert entry[0] == "ana" and "allowed" not in entry
+
+
 def test_invitation_without_a_pool_asks_only_about_this_server(blank, key_line_of):
     *fields, _ = key_line_of("ana").split()
     keyboard, terminal = pty.openpty()

@@ -15,6 +15,7 @@ import textwrap
 import pytest
 
 from tests.cli.server import NET
+from tests.cli.test_scripts import fake_root
 from tests.support import sandbox
 from tests.support.control import ControlSocket
 from tests.support.terminal import Terminal
@@ -116,6 +117,13 @@ def test_repeated_init_keeps_the_earlier_answers(interrupted):
 def test_repeated_init_takes_corrected_answers(interrupted):
     assert "<create tinc" in interrupted.ok("init", "--yes", "--name=sol", "--vpn=tinc", "--port=7001")
     assert [interrupted.ok("config", "get", each) for each in ("name", "port")] == ["sol\n", "7001\n"]
+
+
+def test_repeated_setup_need_not_name_the_vpn(blank, tinc):
+    blank.stub_script("setup/exit.sh", "")
+    fake_root(blank)
+    blank.ok("setup", "exit", "--yes", "--name=luz")
+    assert "a different VPN" in blank.refuses("setup", "exit", "--yes", "--vpn=wireguard")
 
 
 def test_init_recreates_a_missing_vpn(blank, tinc):
