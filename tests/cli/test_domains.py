@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl domain and route."""
 
+import json
+
 import pytest
 
 
@@ -77,3 +79,19 @@ def test_routes_and_local_domains_never_replace_each_other(server, key_line_of):
     assert server.ok("domain", "list") == "luz.example\n"
     server.ok("route", "remove", "lan.example")
     assert server.read("domains") == "luz.example\n"
+
+
+def test_moving_one_domain_leaves_the_advice_for_the_others(server, daemon):
+    domains = ("luz.example", "shop.example")
+
+    def old_mx(state):
+        record = {"type": "MX", "value": "10 mx.provider.example.", "state": state}
+        return {"dns_records": [{"zone": each, "name": each, **record} for each in domains]}
+
+    server.append("domains", "\n".join(domains) + "\n")
+    daemon.answer_to("check", {})
+    daemon.answer_to("confirm-move", {})
+    daemon.answer_to("dns", old_mx("keep"), old_mx("remove"))
+    records = json.loads(server.ok("--json", "dns", "--move", "luz.example"))["dns_records"]
+    advice = sorted((each["zone"], each["state"]) for each in records)
+    assert advice == [("luz.example", "remove"), ("shop.example", "keep")]
