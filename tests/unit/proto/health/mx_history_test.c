@@ -57,6 +57,8 @@ static void the_first_set_is_only_recorded(void **state)
 	assert_int_equal(count_alerts(), 0);
 	cluster_reboot(LUZ);
 	assert_int_equal(count_alerts(), 0);
+	set_other_mx(1, "other.test", MX_HOST_ACCEPTS);
+	assert_int_equal(count_alerts(), 1);
 }
 
 static void our_server_is_harmless_and_so_is_a_backup_until_it_is_promoted(void **state)
@@ -65,6 +67,25 @@ static void our_server_is_harmless_and_so_is_a_backup_until_it_is_promoted(void 
 	set_other_mx(1, "mail.luz.test", MX_HOST_OURS);
 	assert_warnings(LUZ, "");
 	set_other_mx(90, "backup.test", MX_HOST_ACCEPTS);
+	assert_warnings(LUZ, "");
+	set_other_mx(1, "backup.test", MX_HOST_ACCEPTS);
+	assert_warnings(LUZ, "mx_host_added luz.test backup.test 1");
+}
+
+static void add_our_server(enum node_index node, struct job_result *result)
+{
+	struct domain_audit *audit = &result->domain_audit;
+
+	if (node == LUZ && result->type == JOB_DOMAIN_AUDIT)
+		*(struct audited_host *)array_add(&audit->hosts, &audit->host_count, sizeof *audit->hosts) =
+		        (struct audited_host){"mail.luz.test", 3, .status = MX_HOST_OURS};
+}
+
+static void a_backup_between_our_server_and_the_relays_is_harmless(void **state)
+{
+	(void)state;
+	cluster.tamper = add_our_server;
+	set_other_mx(5, "backup.test", MX_HOST_ACCEPTS);
 	assert_warnings(LUZ, "");
 	set_other_mx(1, "backup.test", MX_HOST_ACCEPTS);
 	assert_warnings(LUZ, "mx_host_added luz.test backup.test 1");
@@ -93,5 +114,6 @@ static void a_dead_server_does_not_hide_an_mx_replaced_during_a_restart(void **s
 UNIT_MAIN(CLUSTER_TEST(each_added_host_alerts_once_despite_restarts), CLUSTER_TEST(a_host_is_new_for_a_week),
         CLUSTER_TEST(the_first_set_is_only_recorded),
         CLUSTER_TEST(our_server_is_harmless_and_so_is_a_backup_until_it_is_promoted),
+        CLUSTER_TEST(a_backup_between_our_server_and_the_relays_is_harmless),
         CLUSTER_TEST(a_known_host_that_stops_being_ours_alerts),
         CLUSTER_TEST(a_dead_server_does_not_hide_an_mx_replaced_during_a_restart))
