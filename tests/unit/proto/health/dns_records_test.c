@@ -611,6 +611,25 @@ static void shared_exit_enters_spf_only_on_request(void **state)
 	assert_records("untested TXT, keep MX10");
 }
 
+static void exit_keeps_the_ipv6_pass_that_it_had_through_our_mx(void **state)
+{
+	const struct address address = {ADDRESS_V6_BYTES, {0x26, 0x20, [15] = 7}};
+	struct audited_host *host = &cluster.world.static_host;
+
+	(void)state;
+	cluster.nodes[EVA].settings.public6 = address;
+	zone.uses_mx = true;
+	offer_exit();
+	cluster.world.mx[0] = own_mx;
+	cluster.world.mx[1] = (struct mx_record){0};
+	options = (struct dns_options){.exits = {cluster.nodes[EVA].person.key}, .exit_count = 1};
+	cluster_run(40);
+	assert_null(strstr(last_record("TXT").value, "ip6:"));
+	host->addresses[host->address_count++] = address;
+	cluster_run(40);
+	assert_non_null(strstr(last_record("TXT").value, " ip6:2620::7 "));
+}
+
 static void new_exit_waits_for_the_ttl_of_the_old_spf_record(void **state)
 {
 	(void)state;
@@ -687,6 +706,7 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(mx_term_is_replaced_within_the_limit_on_void_lookups),
         RECORDS_TEST(mx_term_stays_if_mail_may_leave_through_a_tunnel_to_a_relay),
         RECORDS_TEST(own_relay_keeps_the_pass_that_it_had_through_our_mx),
+        RECORDS_TEST(exit_keeps_the_ipv6_pass_that_it_had_through_our_mx),
         RECORDS_TEST(name_of_a_shared_exit_gets_no_spf_record),
 
         RECORDS_TEST(dead_mx_goes_once_ours_has_worked_and_caches_have_expired),
