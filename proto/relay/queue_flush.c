@@ -10,6 +10,7 @@ enum {
 	SETTLE_MS = 3 * 1000, /* lets deliveries finish before the queue is listed */
 	MISSED_FIRST_MS = 15 * 1000,
 	MISSED_LAST_MS = 5 * 60 * 1000,
+	REPEAT_MS = 6 * 60 * 1000, /* outlasts five minutes of greylisting, or a filter that starts late */
 };
 
 struct flush_state {
@@ -18,6 +19,7 @@ struct flush_state {
 	int64_t wanted_ms;       /* the flush waits for a listing that started at this time or later */
 	int64_t next_missed_ms;  /* earliest next flush for an outage that the probes missed */
 	int64_t backoff_ms;      /* delay between missed-outage flushes; reset on recovery */
+	int64_t repeat_ms;       /* when to flush once more; 0: not planned */
 	unsigned recoveries;     /* last seen home_state.recoveries */
 	unsigned resumptions;    /* last seen route_owner.resumptions */
 	enum home_status status; /* last seen home_state.status */
@@ -67,6 +69,14 @@ static void list_homes(struct queue_flush *flush, const struct context *ctx, con
 	flush->count = homes->count;
 }
 
+/* Requests a flush now and another later. A REFRESH in between must not postpone the second. */
+static void request_flushes(struct flush_state *state, int64_t now_ms)
+{
+	state->is_wanted = true;
+	if (state->repeat_ms == 0)
+		state->repeat_ms = now_ms + REPEAT_MS;
+}
+
 /* Requests a flush for each home that has recovered, and a queue listing when one comes up or goes down. */
 static void track_homes(
         struct queue_flush *flush, const struct context *ctx, const struct home_monitor *homes)
@@ -80,12 +90,14 @@ static void track_homes(
 		if ((state->status == HOME_GOOD) != (home->status == HOME_GOOD))
 			task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms + SETTLE_MS);
 		if (state->recoveries != home->recoveries) {
-			state->is_wanted = true;
+			request_flushes(state, ctx->now.mono_ms);
 			state->wanted_ms = ctx->now.mono_ms;
 			state->backoff_ms = 0;
 			state->next_missed_ms = ctx->now.mono_ms + MISSED_FIRST_MS;
 			task_schedule(ctx, JOB_QUEUE, NO_SUBJECT, ctx->now.mono_ms);
 		}
+		if (home->status != HOME_GOOD)
+			state->repeat_ms = 0;
 		state->status = home->status;
 		state->recoveries = home->recoveries;
 	}
@@ -156,6 +168,10 @@ void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struc
 
 		if (owner != NULL && owner->resumptions != state->resumptions) {
 			state->resumptions = owner->resumptions;
+			request_flushes(state, ctx->now.mono_ms);
+		}
+		if (state->repeat_ms != 0 && listed_ms >= state->repeat_ms) {
+			state->repeat_ms = 0;
 			state->is_wanted = true;
 		}
 		if (!state->is_wanted || listed_ms < state->wanted_ms)

@@ -3,9 +3,13 @@
  * Queue flush: makes the MTA retry a member's queued mail as soon as its home is back (SPEC 8.11), without
  * waiting for the MTA's backoff.
  *
- * A flush is requested when the home monitor sees a recovery or a hold ends. It is also requested, with a
- * backoff of up to 5 min, when a home passes its probes but was down for the last delivery. This covers
- * outages shorter than the probe interval, and deliveries that were still timing out during the last flush.
+ * A flush is requested when the home monitor sees a recovery or a hold ends, and once more after greylisting
+ * has run out. Further attempts are left to the MTA, because fail2ban counts each against the original
+ * sender.
+ *
+ * A flush is also requested, with a backoff of up to 5 min, when a home passes its probes but was down for
+ * the last delivery. This covers outages shorter than the probe interval, and deliveries that were still
+ * timing out during the last flush.
  *
  * A pending flush waits for a fresh queue listing, so that only domains with mail are flushed, and for the
  * member's current next hop to reach the MTA's lookup tables.

@@ -151,7 +151,7 @@ static void the_relays_retry_once_the_server_accepts_postmaster_again(void **sta
 	faults[1].server = SERVER_STATE_NO_POSTMASTER;
 	faults[2].domains = &(struct checked_domain){{"luz.test"}, .is_rejected = true};
 	faults[2].domain_count = 1;
-	cluster_wait(120); /* let the startup flushes finish */
+	cluster_wait(600); /* let the startup flushes finish */
 	cluster.nodes[EVA].queued.count = 3;
 	cluster.tamper = count_job;
 	for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
@@ -162,6 +162,8 @@ static void the_relays_retry_once_the_server_accepts_postmaster_again(void **sta
 		*report = healthy;
 		cluster_wait(300);
 		assert_int_equal(jobs[EVA][JOB_FLUSH], 1);
+		cluster_wait(300);
+		assert_int_equal(jobs[EVA][JOB_FLUSH], 2);
 	}
 }
 

@@ -6,13 +6,13 @@
 
 #include "tests/unit/support/relay_rig.h"
 
-/* Starts with mail queued for luz and the startup flush already done. */
+/* Starts with mail queued for luz and the startup flushes already done. */
 static struct queue_stats *start_with_queued_mail(void)
 {
 	struct queue_stats *queued = rig_queue("luz.test", 1);
 
 	rig_send_card(&paz, "paz.test\n");
-	rig_pass(MINUTE_MS);
+	rig_pass(10 * MINUTE_MS);
 	rig.record.jobs[JOB_FLUSH] = 0;
 	return queued;
 }
@@ -119,9 +119,62 @@ static void does_not_wait_for_another_friends_changes(void **state)
 	assert_int_equal(rig.record.jobs[JOB_FLUSH], 1);
 }
 
+static unsigned flushes_in(int64_t duration_ms)
+{
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig_pass(duration_ms);
+	return rig.record.jobs[JOB_FLUSH];
+}
+
+static void pass_outage(int64_t duration_ms)
+{
+	rig.world.home_status = HOME_UNREACHABLE;
+	assert_int_equal(flushes_in(duration_ms), 0);
+	rig.world.home_status = HOME_GOOD;
+	assert_int_equal(flushes_in(30 * SECOND_MS), 1);
+}
+
+/* SPEC 8.11 */
+static void flushes_once_more_when_greylisting_has_run_out(void **state)
+{
+	struct queue_stats *queued = start_with_queued_mail();
+
+	(void)state;
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 450;
+	pass_outage(60 * MINUTE_MS);
+	assert_int_equal(flushes_in(5 * MINUTE_MS), 0);
+	assert_int_equal(flushes_in(3 * MINUTE_MS), 1);
+	assert_int_equal(flushes_in(120 * MINUTE_MS), 0);
+}
+
+static void refresh_does_not_postpone_the_second_flush(void **state)
+{
+	(void)state;
+	start_with_queued_mail();
+	pass_outage(60 * MINUTE_MS);
+	rig_pass(4 * MINUTE_MS);
+	rig_request_refresh(&luz);
+	rig_pass(MINUTE_MS);
+	assert_int_equal(flushes_in(3 * MINUTE_MS), 1);
+}
+
+static void another_outage_restarts_the_wait_for_the_second_flush(void **state)
+{
+	(void)state;
+	start_with_queued_mail();
+	pass_outage(60 * MINUTE_MS);
+	pass_outage(3 * MINUTE_MS);
+	assert_int_equal(flushes_in(5 * MINUTE_MS), 0);
+	assert_int_equal(flushes_in(3 * MINUTE_MS), 1);
+}
+
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
         RIG_TEST(endless_refresh_requests_cause_few_flushes), RIG_TEST(flushes_after_outage_missed_by_probes),
         RIG_TEST(flushes_after_server_restart_missed_by_probes),
         RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
         RIG_TEST(waits_until_the_maps_have_the_new_next_hop),
-        RIG_TEST(does_not_wait_for_another_friends_changes))
+        RIG_TEST(does_not_wait_for_another_friends_changes),
+        RIG_TEST(flushes_once_more_when_greylisting_has_run_out),
+        RIG_TEST(refresh_does_not_postpone_the_second_flush),
+        RIG_TEST(another_outage_restarts_the_wait_for_the_second_flush))
