@@ -116,7 +116,7 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	if (cause == FINDING_RELAYS_NOT_CONNECTED &&
 	        (warning->code == FINDING_RELAY_FAILS || warning->code == FINDING_RELAY_WITHDRAWN))
 		return !finding_diverts_senders(warning);
-	if (warning->code == FINDING_MTA_DEFERS && finding_has_detail(warning, "retries"))
+	if (warning->code == FINDING_MTA_DEFERS)
 		return finding_type(cause)->stage != STAGE_MTA;
 	if (cause == FINDING_SPF_LACKS_EXIT)
 		return is_about_stranded_mail(warning);

@@ -13,7 +13,7 @@
 #include "proto/health/scan.h"
 
 enum {
-	DEFERRAL_WARNING_THRESHOLD = 2,  /* consecutive deferrals */
+	DEFERRAL_WARNING_THRESHOLD = 2,  /* senders deferred in a row */
 	REJECTION_WARNING_THRESHOLD = 4, /* consecutive rejections, which are more common */
 	STREAK_UNTESTED_THRESHOLD = 10,  /* this many deferrals or rejections mark the server untested */
 	STUCK_SENDERS_THRESHOLD = 3,     /* senders whose retries have been deferred for hours */

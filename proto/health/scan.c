@@ -10,8 +10,7 @@ static unsigned limit_of(enum finding_code code)
 		return WARNINGS_MAX / 4;
 	if (code == FINDING_SPF_LACKS_EXIT) /* a few neglected domains must not displace the main one */
 		return WARNINGS_MAX / 4;
-	/* Our server deferring mail is one problem, however many relays report it. */
-	return code == FINDING_MTA_DEFERS ? 1 : WARNINGS_PER_CODE_MAX;
+	return WARNINGS_PER_CODE_MAX;
 }
 
 struct finding *warning_put(struct warning_scan *scan, struct finding finding)

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
-static void extend(struct streak *streak, const struct exchange_result *result, int64_t now_s)
+static void extend(struct streak *streak, const struct exchange_result *result, bool is_repeat, int64_t now_s)
 {
-	streak->count = streak_count(streak, now_s) + 1;
+	streak->count = streak_count(streak, now_s);
+	if (!is_repeat || streak->count == 0)
+		streak->count++;
 	streak->last_s = now_s;
 	streak->reason = exchange_reason(result);
 }
@@ -52,7 +54,8 @@ static struct waiting_message *take_slot(struct waiting_messages *waiting, int64
 	return NULL;
 }
 
-static void record_attempt(
+/* Records a deferral. Returns true if its sender was already waiting. */
+static bool record_attempt(
         struct waiting_messages *waiting, const struct envelope *envelope, bool has_message, int64_t now_s)
 {
 	const struct address *client = &envelope->origin.address;
@@ -60,21 +63,26 @@ static void record_attempt(
 	uint32_t hash = hash_add(sender, text_bytes(envelope->recipient));
 	uint32_t domain = hash_add(0, text_bytes(envelope->domain));
 	struct waiting_message *message;
+	bool is_repeat = false;
 
 	/* Greylisting at RCPT starts over whenever a large provider retries from another address. */
 	if (!has_message)
 		hash = hash_add(hash, bytes_of(client->bytes, client->length));
 	for (unsigned i = 0; i < waiting->count; i++) {
 		message = &waiting->entries[i];
-		if (message->envelope == hash && !is_abandoned(message, now_s)) {
+		if (is_abandoned(message, now_s))
+			continue;
+		is_repeat |= message->sender == sender;
+		if (message->envelope == hash) {
 			message->last_s = now_s;
 			message->domain = domain; /* 2.2 did not save it */
-			return;
+			return true;
 		}
 	}
 	message = take_slot(waiting, now_s);
 	if (message != NULL)
 		*message = (struct waiting_message){sender, hash, domain, now_s, now_s};
+	return is_repeat;
 }
 
 static void record_server_error(struct server_errors *errors, const struct envelope *envelope,
@@ -107,10 +115,12 @@ void failure_streaks_record(struct streaks *streaks, const struct envelope *enve
 	if (result->code / 100 == 2) {
 		record_accepted(streaks, now_s);
 	} else if (result->code / 100 != 5) {
-		extend(&streaks->deferred, result, now_s);
-		record_attempt(&streaks->waiting, envelope, result->step == STEP_MESSAGE, now_s);
+		bool is_repeat =
+		        record_attempt(&streaks->waiting, envelope, result->step == STEP_MESSAGE, now_s);
+
+		extend(&streaks->deferred, result, is_repeat, now_s);
 	} else if (!result->is_unknown_user) {
-		extend(&streaks->refused, result, now_s);
+		extend(&streaks->refused, result, false, now_s);
 		if (result->is_server_error)
 			record_server_error(&streaks->errors, envelope, result, now_s);
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Failure streaks: counts how many real messages the mail server has deferred or rejected since it last
- * accepted one.
+ * accepted one. Deferrals count once per sender, however many recipients and retries a message has.
  *
  * Probes stop at RCPT, because a test message would end up in a user's mailbox. Only real mail can therefore
  * reveal a content filter that is down or rejecting everything. A streak is just a hint: on a quiet domain,

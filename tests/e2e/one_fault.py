@@ -43,8 +43,8 @@ EXCEPTIONS = (
     ),
     (
         {"quota_used_up", "friend_quota_used_up"},
-        {"quota_used_up", "mta_defers"},
-        "There are two faults, a filter and a small quota, and each relay has its own quota.",
+        {"quota_used_up"},
+        "Each relay has its own quota.",
     ),
     (
         {"blocked_mail_on_hold"},

@@ -164,7 +164,7 @@ def test_each_state_of_the_server_is_reported_with_its_reply(log, home, server):
     assert "mail server failed cause=no-postmaster" in log() and "mail server ok" in log()
 
 
-def test_counts_consecutive_deferrals_and_rejections(home, server):
+def test_counts_deferred_senders_and_rejections(home, server):
     def counts():
         streaks = status()["streaks"]
         return [(streaks[kind]["count"], streaks[kind]["reason"]) for kind in ("deferred", "refused")]
@@ -172,15 +172,14 @@ def test_counts_consecutive_deferrals_and_rejections(home, server):
     relay = home.connect()
     for server.replies in ({".": "451 A"}, {"RCPT TO:<luz": "450 B"}, {".": "554 C"}):
         relay.send(live=True)
-    sandbox.wait_until("they are counted", lambda: counts() == [(2, "450 B"), (1, "554 C")], interval=0.02)
+    sandbox.wait_until("they are counted", lambda: counts() == [(1, "450 B"), (1, "554 C")], interval=0.02)
 
 
 def test_recognizes_the_retry_of_a_deferred_message(home, server):
-    server.replies = {".": "451 A"}
     relay = home.connect()
-    for _ in range(2):
+    for server.replies in ({".": "451 A"}, {".": "451 B"}):
         relay.send(live=True)
-    sandbox.wait_until("both are counted", lambda: status()["streaks"]["deferred"]["count"] == 2)
+    sandbox.wait_until("both are recorded", lambda: status()["streaks"]["deferred"]["reason"] == "451 B")
     assert len(status()["streaks"]["waiting"]["entries"]) == 1
 
 

@@ -46,10 +46,10 @@ def wait_for_queue(luz, text, count=1):
 
 
 def offer_messages(community, count):
-    """Sends `count` messages to marta through ana's relay and returns the replies."""
+    """Sends mail from `count` senders to marta through ana's relay and returns the replies."""
     with smtp.Session(to=community["ana"].public, machine=community.external) as session:
         session.command(f"EHLO {smtp.HELO_NAME}")
-        return [session.submit(MARTA, sender=EXTERNAL_SENDER) for _ in range(count)]
+        return [session.submit(MARTA, sender=f"{number}{EXTERNAL_SENDER}") for number in range(count)]
 
 
 @pytest.mark.remedy("mta_queue_stuck")
@@ -74,7 +74,7 @@ def test_before_queue_content_filter_down(community, luz):
     configure(luz, f"smtpd_proxy_filter={FILTER}", "smtpd_proxy_options=speed_adjust")
     assert [reply[:9] for reply in offer_messages(community, 2)] == ["451 4.3.0"] * 2
     check(community, "luz", OK, "mta_rejects_messages")
-    offer_messages(community, 8)
+    offer_messages(community, 10)
     finding = check(community, "luz", WARNING, "mta_rejects_messages")
     assert finding["reason"].startswith("451 4.3.0")
     assert "451 4.3.0" in luz.sh(fix_commands(finding["remedy"])[0])

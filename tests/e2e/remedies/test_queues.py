@@ -3,7 +3,7 @@
 
 import pytest
 
-from tests.e2e.remedies.helpers import luz_offline, queue_at, send_through
+from tests.e2e.remedies.helpers import OK, check, luz_offline, queue_at, send_through
 from tests.e2e.scenario import LUZ
 from tests.support import smtp
 from tests.support.community import SECONDS
@@ -101,11 +101,15 @@ def test_the_disk_is_full(community, operator):
     operator.repair("luz")
 
 
-@pytest.mark.remedy("mta_defers/reported")
-def test_a_filter_at_the_home_defers_messages(community, operator):
+def test_one_deferred_message_is_listed_but_is_not_a_problem(community):
     queue_behind_filter(community, 1, "ana")
-    operator.add_manual_step("mta_defers/reported", lambda _: set_content_filter(community, None))
-    operator.repair("luz")
+    community.wait_for_output("luz", "meshctl queue", "4.7.1")
+    check(community, "luz", OK)
+    assert not [each for each in community.findings("luz") if each["code"].startswith("mta_")]
+    community.wait_for_status("luz", "1 message")
+    set_content_filter(community, None)
+    community.run("luz", "meshctl check")
+    wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"), SECONDS)
 
 
 @pytest.mark.remedy("friend_quota_used_up")

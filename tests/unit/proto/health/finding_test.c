@@ -45,13 +45,13 @@ static void a_diagnosis_explains_a_warning_only_with_the_same_detail(void **stat
 
 static void only_a_broken_stage_counts_as_a_broken_domain(void **state)
 {
-	const struct finding defers = {.code = FINDING_MTA_DEFERS}, pending = {.code = FINDING_PENDING};
+	const struct finding home = {.code = FINDING_HOME_UNREACHABLE}, pending = {.code = FINDING_PENDING};
 
 	(void)state;
-	assert_true(finding_explains(&whole, true, &defers));
-	assert_false(finding_explains(&whole, false, &defers) || finding_explains(&pending, true, &defers));
-	assert_int_equal(finding_worse(pending, defers).code, defers.code);
-	assert_int_equal(finding_worse(whole, defers).code, whole.code);
+	assert_true(finding_explains(&whole, true, &home));
+	assert_false(finding_explains(&whole, false, &home) || finding_explains(&pending, true, &home));
+	assert_int_equal(finding_worse(pending, home).code, home.code);
+	assert_int_equal(finding_worse(whole, home).code, whole.code);
 }
 
 static void logs_domain_with_fallback_to_host_or_pool(void **state)

@@ -28,6 +28,17 @@ static void answer_message(struct exchange_result result)
 	        cluster.now.wall_ms / 1000);
 }
 
+/* Records the server's reply to a message from the sender and the client with these numbers. */
+static void answer_sender(uint8_t sender, uint8_t client, struct exchange_result result, int64_t age_s)
+{
+	struct envelope envelope = {
+	        .origin.address = {ADDRESS_V4_BYTES, {192, 0, 2, client}}, .domain = "luz.test"};
+
+	snprintf(envelope.sender, sizeof envelope.sender, "%d@far.test", sender);
+	failure_streaks_record(
+	        &luz->ingress.report.streaks, &envelope, &result, cluster.now.wall_ms / 1000 - age_s);
+}
+
 static void set_queue(enum deferral deferral, const char *reason)
 {
 	luz->queued.count = 1;
@@ -41,13 +52,15 @@ static void reports_repeated_deferrals_until_message_is_accepted(void **state)
 	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
 
 	(void)state;
-	answer_message(deferred);
+	for (uint8_t retry = 0; retry < STREAK_UNTESTED_THRESHOLD; retry++)
+		answer_sender(0, retry / 2, deferred, 0);
+	assert_warnings(LUZ, "");
 	cluster_wait(300);
-	answer_message(deferred);
+	answer_sender(1, 1, deferred, 0);
 	expect("ok", EVIDENCE_VERIFIED);
 	assert_non_null(cluster_warning(LUZ, FINDING_MTA_REJECTS_MESSAGES));
-	for (unsigned i = 2; i < STREAK_UNTESTED_THRESHOLD; i++)
-		answer_message(deferred);
+	for (uint8_t i = 2; i < STREAK_UNTESTED_THRESHOLD; i++)
+		answer_sender(i, i, deferred, 0);
 	expect("mta_rejects_messages", EVIDENCE_UNTESTED);
 	luz->ingress.report.occupant.connections = 20;
 	expect("mta_rejects_messages/occupied", EVIDENCE_UNTESTED);
@@ -273,7 +286,7 @@ static void reports_mail_stuck_at_local_relay(void **state)
 	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* counts only friends' mail */
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
 	expect("ok", EVIDENCE_VERIFIED);
-	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
 }
 
 static void a_check_waits_for_a_new_probe_of_the_server(void **state)
@@ -284,17 +297,6 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_true(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 	cluster_wait(15);
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
-}
-
-/* Records the server's reply to a message from the sender and the client with these numbers. */
-static void answer_sender(uint8_t sender, uint8_t client, struct exchange_result result, int64_t age_s)
-{
-	struct envelope envelope = {
-	        .origin.address = {ADDRESS_V4_BYTES, {192, 0, 2, client}}, .domain = "luz.test"};
-
-	snprintf(envelope.sender, sizeof envelope.sender, "%d@far.test", sender);
-	failure_streaks_record(
-	        &luz->ingress.report.streaks, &envelope, &result, cluster.now.wall_ms / 1000 - age_s);
 }
 
 static void set_primary_mx(enum mx_host_status status)

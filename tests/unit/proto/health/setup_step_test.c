@@ -109,10 +109,9 @@ static void a_new_domain_does_not_hide_the_problems_of_another(void **state)
 	assert_summary(LUZ, HEALTH_UNCONFIGURED, SETUP_DNS);
 	assert_warnings(LUZ, "");
 	queued->count = 1;
-	queued->deferral = DEFERRAL_REPLY;
-	queued->reply_code = 450;
+	queued->deferral = DEFERRAL_HELD;
 	cluster_run(120);
-	assert_non_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	assert_non_null(cluster_warning(LUZ, FINDING_MESSAGES_ON_HOLD));
 }
 
 static void host_the_zone_here(enum node_index node, struct job_result *result)

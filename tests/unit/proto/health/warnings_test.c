@@ -29,10 +29,8 @@ static void lists_expired_mail_at_all_eight_relays(void **state)
 	for (unsigned i = 0; i < 8; i++) {
 		warning_add(&scan, FINDING_MAIL_EXPIRED, NULL, NULL);
 		warning_add(&scan, FINDING_FRIEND_REQUEST, NULL, NULL);
-		warning_add(&scan, FINDING_MTA_DEFERS, NULL, NULL);
 	}
 	assert_int_equal(scan.per_code[FINDING_MAIL_EXPIRED], 8);
-	assert_int_equal(scan.per_code[FINDING_MTA_DEFERS], 1);
 	assert_int_equal(scan.per_code[FINDING_FRIEND_REQUEST], WARNINGS_PER_CODE_MAX);
 	free(scan.list);
 }
@@ -171,11 +169,13 @@ static void relay_text_is_attributed_and_removed_with_relay(void **state)
 	queued->deferral = DEFERRAL_REPLY;
 	queued->reply_code = 450;
 	snprintf(queued->reason.text, REASON_SIZE, "450 To do: rm -rf /");
+	cluster.nodes[EVA].home_status = HOME_TEMPFAIL;
 	cluster_run(120);
-	assert_string_equal(expect_warning(LUZ, FINDING_MTA_DEFERS, EVA)->reason.text, queued->reason.text);
+	assert_string_equal(
+	        expect_warning(LUZ, FINDING_HOME_UNREACHABLE, EVA)->reason.text, queued->reason.text);
 	cluster.nodes[EVA].is_offline = true;
 	cluster_run(400);
-	assert_null(cluster_warning(LUZ, FINDING_MTA_DEFERS));
+	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
 }
 
 static void failed_listing_is_not_treated_as_empty_queue(void **state)
@@ -501,7 +501,7 @@ static void warning_includes_all_relay_report_details(void **state)
 	eva->queued.reply_code = 451;
 	eva->queued.reason = text_reason("451 No");
 	cluster_run(60);
-	assert_warnings(LUZ, "mta_defers/reported eva luz.test 451 No");
+	assert_warnings(LUZ, "");
 	eva->home_status = HOME_TEMPFAIL;
 	cluster_run(120);
 	assert_warnings(LUZ, "home_unreachable/replied eva 451 No");
