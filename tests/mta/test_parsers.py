@@ -8,6 +8,7 @@ applied by hand: orig_address comes before address.
 import email
 import json
 import subprocess
+import time
 
 import pytest
 
@@ -114,6 +115,18 @@ class TestPostfixQueue:
         (stats,) = read(message(9, f"host x[y] {reply}") + message(1, "connect to z: refused"), "outbound")
         found = stats.get("policy_count"), stats.get("policy_oldest_s"), reply in stats["reason"]
         assert found == ((1, 9, True) if is_policy else (None, None, False))
+
+    @pytest.mark.parametrize(
+        "size, minutes, is_stuck", [(34000000, 15, False), (34000000, 30, True), (10000, 2, True)]
+    )
+    def test_a_slow_upload_is_not_stuck(self, read, size, minutes, is_stuck):
+        message = self.MESSAGE | {
+            "queue_name": "active",
+            "arrival_time": int(time.time()) - 60 * minutes,
+            "message_size": size,
+            "recipients": [{"address": "b@far.test"}],
+        }
+        assert bool(read(json.dumps(message), "home-outbound")) == is_stuck
 
     def test_home_queue_reports_cause_of_newest_failure(self, read):
         refused = {"delay_reason": "connect to filter: Connection refused"}
