@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/check_round.h"
 
+#include "proto/health/home_findings.h"
+
 enum {
 	/*
 	 * Relays do not acknowledge REFRESH and only report changes, so the relay test waits a fixed time for
@@ -20,7 +22,8 @@ struct progress {
 
 static bool server_is_pending(const struct progress *progress)
 {
-	return ingress_monitor_awaits_probe(progress->inputs->ingress);
+	return ingress_monitor_awaits_probe(progress->inputs->ingress) ||
+	       home_awaits_queue_listing(progress->ctx, progress->inputs);
 }
 
 /* If the round discovers an MTA-STS record, it takes a second audit to fetch the policy. */
@@ -45,7 +48,7 @@ static bool depends_on_a_report(const struct path_checks *checks)
 
 		if (diagnosis->code == FINDING_RELAY_NOT_ACCEPTING ||
 		        diagnosis->code == FINDING_MTA_REJECTS_MESSAGES ||
-		        finding_type(diagnosis->code)->stage == STAGE_HOME)
+		        finding_stage(diagnosis) == STAGE_HOME)
 			return true;
 	}
 	return false;

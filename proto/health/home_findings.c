@@ -10,8 +10,9 @@
 #include "proto/wire/smtp_reply.h"
 
 enum {
-	STUCK_IN_A_ROW = 2, /* one stuck message does not mean the server is stuck */
-	TRANSFER_S = 30,    /* slack: Postfix timestamps a transfer's start, the ingress its end */
+	STUCK_IN_A_ROW = 2,      /* one stuck message does not mean the server is stuck */
+	TRANSFER_S = 30,         /* slack: Postfix timestamps a transfer's start, the ingress its end */
+	LISTING_GRACE_MS = 5000, /* for the ingress to notice that the server has stopped */
 };
 
 /* Inputs for diagnosing one domain. */
@@ -267,6 +268,14 @@ static struct finding find_blocked_queue(const struct home_facts *facts, const s
 	return finding_with_detail(blocked, "held");
 }
 
+bool home_awaits_queue_listing(const struct context *ctx, const struct health_inputs *inputs)
+{
+	const struct observation *seen = task_get(ctx, JOB_HOME_QUEUE, NO_SUBJECT);
+
+	return inputs->home_queue->is_unavailable && !ingress_monitor_is_failing(inputs->ingress) &&
+	       seen->attempted_ms < max_ms(seen->failing_ms, inputs->ingress->failed_ms) + LISTING_GRACE_MS;
+}
+
 static struct finding diagnose_queue(const struct home_facts *facts)
 {
 	const struct queue_monitor *queue = facts->inputs->home_queue;
@@ -274,7 +283,8 @@ static struct finding diagnose_queue(const struct home_facts *facts)
 
 	if (queue->domain_count == 0)
 		return plain_finding(FINDING_NONE); /* the server is not this machine's MTA */
-	if (queue->listed_ms == 0 && !queue->is_failing)
+	if ((queue->listed_ms == 0 && !queue->is_failing) ||
+	        home_awaits_queue_listing(facts->ctx, facts->inputs))
 		return plain_finding(FINDING_PENDING);
 	if (queue->is_failing)
 		return finding_make(FINDING_MTA_QUEUE_UNKNOWN, NULL, &queue->reason);
@@ -291,14 +301,19 @@ static struct finding diagnose_local_relay(const struct home_facts *facts)
 	const struct home_state *home = home_monitor_get(inputs->home_monitor, facts->ctx->key);
 	const struct queue_stats *queued = queue_monitor_get(inputs->queue, facts->domain);
 	const struct route *route = routes_find_owned(inputs->routes, facts->domain, facts->ctx->key);
+	struct timestamp now = facts->ctx->now;
 
-	if (route == NULL || !route_state_delivers(route->state))
+	if (route == NULL || home == NULL || !route_state_delivers(route->state))
 		return plain_finding(FINDING_NONE);
-	if (home != NULL && home->is_failing)
+	if (home->is_failing && ingress_monitor_has_just_recovered(inputs->ingress, now))
+		return plain_finding(FINDING_PENDING);
+	if (home->is_failing)
 		return finding_with_reason(
 		        FINDING_OWN_RELAY_STUCK, &home->reason, queued != NULL ? queued->count : 0);
+	/* After an outage, the backlog needs time to drain. */
 	if (queued == NULL || queued->deferral == DEFERRAL_REPLY ||
-	        facts->now_s - QUEUE_STALLED_S < queued->oldest_s)
+	        facts->now_s - QUEUE_STALLED_S < queued->oldest_s ||
+	        (now.mono_ms - home->since_ms) / 1000 < QUEUE_STALLED_S)
 		return plain_finding(FINDING_NONE);
 	return finding_with_reason(FINDING_OWN_RELAY_STUCK, &queued->reason, queued->count);
 }

@@ -25,5 +25,11 @@ enum {
 struct finding home_diagnose(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
+/*
+ * Returns true if listing the server's queue has failed, but has not yet kept failing while the server was
+ * up. A stopped Postfix cannot be listed.
+ */
+bool home_awaits_queue_listing(const struct context *ctx, const struct health_inputs *inputs);
+
 /* Adds warnings about individual messages that the server deferred, rejected or held. */
 void home_warnings_add(struct warning_scan *scan);

@@ -172,6 +172,9 @@ uint64_t health_reported_count(
 bool health_has_current_report(
         const struct context *ctx, const struct health_inputs *inputs, const struct member *relay)
 {
+	if (ingress_monitor_has_just_recovered(inputs->ingress, ctx->now) &&
+	        health_report_of(inputs, relay)->is_home_failing)
+		return false;
 	return health_is_online(ctx, inputs, relay) && relay->beacon.mail_up;
 }
 

@@ -9,6 +9,7 @@
 enum {
 	PROBE_POLL_MS = 700,
 	PROBE_WAIT_MS = 100 * 1000, /* a probe in progress plus ours, at up to 50 s each */
+	RECOVERY_MS = 20 * 1000,    /* for relays to probe again and report the result */
 	REPORT_AGE_MAX_S = 2 * INGRESS_STATUS_INTERVAL_S,
 };
 
@@ -86,6 +87,8 @@ bool ingress_monitor_on_result(
 	bool is_fresh =
 	        report->time_s >= now_s - REPORT_AGE_MAX_S && report->time_s <= now_s + REPORT_AGE_MAX_S;
 
+	if (monitor->is_known && !is_healthy(monitor))
+		monitor->failed_ms = ctx->now.mono_ms;
 	monitor->is_known = true;
 	monitor->is_disk_full = result->ingress.is_disk_full;
 	monitor->is_running = is_fresh && report->is_listening && result->ingress.has_listener;
@@ -104,17 +107,15 @@ bool ingress_monitor_accepts_mail(const struct ingress_monitor *monitor)
 	       server != SERVER_STATE_UNKNOWN && server != SERVER_STATE_DOWN;
 }
 
-bool ingress_monitor_yields_to_rescue(const struct ingress_monitor *monitor)
+bool ingress_monitor_is_failing(const struct ingress_monitor *monitor)
 {
-	return monitor->reason.failure == FAILURE_RESCUE_RUNNING;
+	return monitor->is_known && (!is_healthy(monitor) || ingress_status_rejects(&monitor->status, NULL));
 }
 
-bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor)
+bool ingress_monitor_has_just_recovered(const struct ingress_monitor *monitor, struct timestamp now)
 {
-	const struct ingress_status *status = &monitor->status;
-
-	return status->server == SERVER_STATE_DEFERS || status->server == SERVER_STATE_NO_POSTMASTER ||
-	       ingress_status_rejects(status, NULL);
+	return is_healthy(monitor) && monitor->failed_ms != 0 &&
+	       now.mono_ms < monitor->failed_ms + RECOVERY_MS;
 }
 
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE])

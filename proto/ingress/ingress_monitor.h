@@ -20,6 +20,7 @@ struct ingress_monitor {
 	struct ingress_status status; /* the latest report that could be read; its lists are owned */
 	bool is_disk_full;            /* the ingress has no space to spool a message */
 	int64_t tested_ms;            /* monotonic: when the ingress last tested the server; 0: unknown */
+	int64_t failed_ms; /* monotonic: when the ingress or server was last seen failing; 0: never */
 
 	/* Set while we wait for a mail server probe that starts after this time; otherwise zeroed. */
 	struct timestamp probe_wanted;
@@ -30,7 +31,8 @@ void ingress_monitor_fini(struct ingress_monitor *monitor);
 
 /*
  * Polls the report frequently until it shows a mail server probe that started after `now`. This does not
- * trigger the probe: the ingress probes whenever the roster (relay_roster.h) is rewritten.
+ * trigger the probe: the ingress probes whenever the roster (relay_roster.h) is rewritten, or the server
+ * stops listening.
  */
 void ingress_monitor_await_probe(struct ingress_monitor *monitor, struct timestamp now);
 
@@ -44,8 +46,11 @@ bool ingress_monitor_on_result(
 /* Returns true if the ingress is running and can reach the mail server, so that a canary can arrive. */
 bool ingress_monitor_accepts_mail(const struct ingress_monitor *monitor);
 
-/* Returns true if the mail server was last seen deferring or rejecting postmaster at a local domain. */
-bool ingress_monitor_server_rejects(const struct ingress_monitor *monitor);
+/* Returns true if the ingress or server was last seen failing, or rejecting postmaster at a local domain. */
+bool ingress_monitor_is_failing(const struct ingress_monitor *monitor);
+
+/* Returns true if such a failure ended so recently that relays may still be reporting it. */
+bool ingress_monitor_has_just_recovered(const struct ingress_monitor *monitor, struct timestamp now);
 
 /* Returns the number of messages that `relay` delivered in the last RELAY_COUNT_DAYS. */
 uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint8_t relay[KEY_SIZE]);
@@ -55,6 +60,3 @@ uint64_t ingress_monitor_count(const struct ingress_monitor *monitor, const uint
  * while either of them is down.
  */
 bool ingress_monitor_is_ipv4_only(const struct ingress_monitor *monitor, bool last_known);
-
-/* Returns true if the ingress has released its port for `meshctl rescue`. */
-bool ingress_monitor_yields_to_rescue(const struct ingress_monitor *monitor);

@@ -17,6 +17,8 @@ bool probe_schedule_tick(struct probe_schedule *schedule, int64_t now_ms, uint32
 
 	if (is_failing || socket == 0 || socket != schedule->socket)
 		schedule->changed_ms = now_ms;
+	if (socket != schedule->socket && (socket == 0 || is_failing))
+		schedule->is_wanted = true; /* the server has stopped or come back */
 	schedule->socket = socket;
 	if (is_steady_since(schedule->changed_ms, now_ms))
 		interval_ms = STEADY_INTERVAL_MS;

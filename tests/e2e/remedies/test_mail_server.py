@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Failures in a mail server that still responds. A single `meshctl check` detects each failure or fix."""
 
+import re
+
 import pytest
 
-from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, run_remedy
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, queue_at, run_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, UNITS
@@ -50,6 +52,24 @@ def offer_messages(community, count):
     with smtp.Session(to=community["ana"].public, machine=community.external) as session:
         session.command(f"EHLO {smtp.HELO_NAME}")
         return [session.submit(MARTA, sender=f"{number}{EXTERNAL_SENDER}") for number in range(count)]
+
+
+def test_stop_and_start_is_one_problem_and_one_recovery(community, luz):
+    def events():
+        return re.findall(
+            r"health ok|(?:health failed|warning raised).* cause=(?:mta|home)_\w+", luz.sh("meshctl log")
+        )
+
+    check(community, "luz", OK)
+    start = len(events())
+    luz.sh("systemctl stop postfix")
+    queue_at(community, "ana")
+    check(community, "luz", CRITICAL, "mta_down")
+    community.wait_for_output("ana", "meshctl log", "home down")
+    luz.sh("systemctl start postfix")
+    wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
+    check(community, "luz", OK)
+    assert [event.split("=")[-1] for event in events()[start:]] == ["mta_down", "health ok"]
 
 
 @pytest.mark.remedy("mta_queue_stuck")

@@ -259,6 +259,10 @@ static void untested_check_is_reported_but_does_not_mask_failure(void **state)
 {
 	(void)state;
 	luz->queue_job_fails = true;
+	cluster_run(3);
+	assert_true(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
+	cluster_wait(5);
+	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 	expect("mta_queue_unknown", EVIDENCE_UNTESTED);
 	assert_int_equal(cluster_view(LUZ).health.state, HEALTH_UNTESTED);
 	cluster.world.mx[0] = cluster_mx(10, ANA, "");
@@ -282,6 +286,8 @@ static void reports_mail_stuck_at_local_relay(void **state)
 	cluster_configure(LUZ);
 	set_queue(DEFERRAL_CONNECTION, "Connection refused");
 	luz->queued.oldest_s -= QUEUE_STALLED_S;
+	expect("ok", EVIDENCE_VERIFIED); /* the backlog of that outage */
+	cluster_wait(QUEUE_STALLED_S);
 	expect("own_relay_stuck", EVIDENCE_BROKEN);
 	assert_int_equal(cluster_view(LUZ).queued_messages, 0); /* counts only friends' mail */
 	set_queue(DEFERRAL_REPLY, "451 4.3.0 Try again");
@@ -369,6 +375,99 @@ static void ignores_server_errors_for_one_source_or_at_a_backup_mx(void **state)
 	assert_null(cluster_warning(LUZ, FINDING_MTA_INTERNAL_ERROR));
 }
 
+/* Stops or starts luz's Postfix. Her meshd sees the port close, but a port proxy may hide that it opens. */
+static void set_server_running(bool is_running)
+{
+	luz->queue_job_fails = !is_running;
+	for (enum node_index node = 0; node < NODES; node++)
+		cluster.nodes[node].home_status = is_running ? HOME_GOOD : HOME_TEMPFAIL;
+	if (!is_running) {
+		luz->probe_age_s = 30;
+		core_server_hint(luz->core, cluster.now, false);
+	}
+	cluster_wait(2); /* until the ingress has probed */
+	luz->probe_age_s = 0;
+	luz->ingress.report.server = is_running ? SERVER_STATE_OK : SERVER_STATE_DOWN;
+}
+
+static unsigned alerts_sent;
+
+static void count_alerts(enum node_index node, struct job_result *result)
+{
+	alerts_sent += node == LUZ && result->type == JOB_ALERT;
+}
+
+static void enable_alerts(void)
+{
+	strcpy(luz->settings.alert_command, "/bin/true");
+	cluster_configure(LUZ);
+	cluster_run(120);
+	cluster.tamper = count_alerts;
+	alerts_sent = 0;
+	memset(luz->events, 0, sizeof luz->events);
+}
+
+static void a_short_stop_is_one_problem_and_one_recovery(void **state)
+{
+	(void)state;
+	enable_alerts();
+	/* Each round meets the polling intervals at a different point. */
+	for (unsigned round = 1; round <= 30; round++) {
+		set_server_running(false);
+		cluster_wait(7 * round);
+		set_server_running(true);
+		cluster_wait(400);
+		assert_int_equal(luz->events[EVENT_HEALTH_FAILED], round);
+		assert_int_equal(luz->events[EVENT_HEALTH_OK], round);
+	}
+	assert_int_equal(luz->events[EVENT_WARNING_RAISED], 0);
+	assert_int_equal(alerts_sent, 0);
+}
+
+static void outage_with_greylisting_and_junk_sends_one_alert_and_one_recovery(void **state)
+{
+	enum { BACKLOG = 12, JUNK = 0 };
+	const struct exchange_result deferred = {.step = STEP_RCPT, .code = 450};
+	struct queue_stats *queued = &cluster.nodes[EVA].queued;
+
+	(void)state;
+	enable_alerts();
+	set_server_running(false);
+	*queued = (struct queue_stats){
+	        .domain = "luz.test", .count = BACKLOG, .deferral = DEFERRAL_REPLY, .reply_code = 421};
+	queued->oldest_s = cluster.now.wall_ms / 1000;
+	cluster_wait(3600);
+	assert_int_equal(alerts_sent, 1);
+
+	set_server_running(true);
+	queued->reply_code = 450;
+	for (unsigned sender = 0; sender < BACKLOG; sender++)
+		answer_sender((uint8_t)sender, 1, deferred, 0);
+	cluster_wait(420);
+	answer_message((struct exchange_result){.step = STEP_MESSAGE, .code = 250});
+	queued->count = 1;
+	for (unsigned retry = 0; retry < STREAK_UNTESTED_THRESHOLD; retry++) {
+		answer_sender(JUNK, 1, deferred, 0);
+		cluster_wait(1000);
+	}
+	expect("ok", EVIDENCE_VERIFIED);
+	assert_warnings(LUZ, "");
+	assert_int_equal(alerts_sent, 2);
+	assert_int_equal(luz->events[EVENT_ALERT_CLEARED], 1);
+}
+
+static void relays_get_a_moment_to_notice_a_recovery(void **state)
+{
+	(void)state;
+	set_server_running(false);
+	cluster_wait(120);
+	luz->queue_job_fails = false;
+	luz->ingress.report.server = SERVER_STATE_OK;
+	expect("pending", EVIDENCE_UNTESTED);
+	cluster_wait(20);
+	expect("home_unreachable", EVIDENCE_BROKEN);
+}
+
 UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(reports_repeated_deferrals_until_message_is_accepted),
         CLUSTER_TEST(overloaded_server_is_not_reported_as_down), CLUSTER_TEST(ignores_single_deferred_spam),
@@ -383,4 +482,7 @@ UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server),
         CLUSTER_TEST(ignores_retries_at_a_backup_mx_unless_the_primary_is_down),
         CLUSTER_TEST(server_errors_for_unrelated_senders_alert_until_mail_is_accepted),
-        CLUSTER_TEST(ignores_server_errors_for_one_source_or_at_a_backup_mx))
+        CLUSTER_TEST(ignores_server_errors_for_one_source_or_at_a_backup_mx),
+        CLUSTER_TEST(a_short_stop_is_one_problem_and_one_recovery),
+        CLUSTER_TEST(outage_with_greylisting_and_junk_sends_one_alert_and_one_recovery),
+        CLUSTER_TEST(relays_get_a_moment_to_notice_a_recovery))

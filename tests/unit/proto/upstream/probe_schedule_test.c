@@ -58,5 +58,15 @@ static void failure_is_retried_quickly_and_ends_steady_state(void **state)
 
 #define TEST(test) cmocka_unit_test_setup(test, setup)
 
+static void probes_at_once_when_the_server_stops_or_comes_back(void **state)
+{
+	(void)state;
+	probe_schedule_begin(&schedule, now_ms);
+	assert_int_equal(rounds_in(1, 0, false), 1);
+	assert_int_equal(rounds_in(1, 0, true), 0);
+	assert_int_equal(rounds_in(1, SOCKET + 1, true), 1);
+}
+
 UNIT_MAIN(TEST(server_restart_ends_steady_state), TEST(probes_every_minute_if_socket_is_not_visible),
-        TEST(failure_is_retried_quickly_and_ends_steady_state))
+        TEST(failure_is_retried_quickly_and_ends_steady_state),
+        TEST(probes_at_once_when_the_server_stops_or_comes_back))
