@@ -131,7 +131,7 @@ bool verdict_needs_postmaster(const struct exchange_result *result)
 enum postmaster verdict_on_postmaster(
         const struct exchange_result *result, const struct exchange_result *probe)
 {
-	if (probe->code / 100 == 2)
+	if (exchange_probe_has_passed(probe))
 		return POSTMASTER_ACCEPTED;
 	/* A rejection before RCPT may be specific to the probe, unless the client failed at the same step. */
 	if (probe->code / 100 == 5 && (probe->step == STEP_RCPT || probe->step == result->step))

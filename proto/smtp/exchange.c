@@ -65,6 +65,18 @@ static bool reports_server_error(const struct smtp_reply *reply, enum exchange_s
 	return reply->code == 554 && reply->subject == 0 && reply->detail == 0;
 }
 
+/* Returns true for Stalwart's 452 4.4.5 at RCPT. At MAIL, Sendmail uses that code for a full disk. */
+static bool reports_rate_limit(const struct smtp_reply *reply, enum exchange_step step)
+{
+	return step == STEP_RCPT && reply->code == 452 && reply->has_enhanced_code &&
+	       reply->subject == SMTP_SUBJECT_NETWORK && reply->detail == 5;
+}
+
+bool exchange_probe_has_passed(const struct exchange_result *probe)
+{
+	return probe->code / 100 == 2 || probe->is_rate_limited;
+}
+
 bool exchange_reply_blames_recipient(const struct smtp_reply *reply)
 {
 	return reports_unknown_user(reply) || denies_relay(reply);
@@ -94,6 +106,7 @@ static enum exchange_action finish(struct exchange *exchange)
 		result->is_unknown_user = reports_unknown_user(reply);
 		result->is_relay_denied = denies_relay(reply);
 		result->is_server_error = reports_server_error(reply, result->step);
+		result->is_rate_limited = reports_rate_limit(reply, result->step);
 	}
 	return finish_without_reply(exchange);
 }

@@ -63,6 +63,7 @@ struct exchange_result {
 	bool is_unknown_user;            /* the reply has enhanced code X.1.1 or Exim's equivalent text */
 	bool is_relay_denied;            /* the server does not consider the recipient's domain local */
 	bool is_server_error;            /* a 5xx reply that blames the server instead of the message */
+	bool is_rate_limited;            /* the recipient exists, but the sender has tried it too often */
 	char text[SMTP_REPLY_TEXT_SIZE]; /* the reply or a system error, for display only */
 	enum failure failure;            /* why there was no reply */
 	uint32_t size_limit;             /* the server's advertised SIZE in bytes; 0: none */
@@ -96,6 +97,9 @@ enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input
 
 /* Resumes after ACTION_START_TLS, once the handshake is complete. */
 enum exchange_action exchange_tls_ready(struct exchange *exchange);
+
+/* Returns true if a probe found a working recipient. Our own probes can use up a server's rate limit. */
+bool exchange_probe_has_passed(const struct exchange_result *probe);
 
 /* Converts `result` to a reason: its failure code if set, otherwise the reply text. */
 struct reason exchange_reason(const struct exchange_result *result);

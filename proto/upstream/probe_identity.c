@@ -22,8 +22,10 @@ bool probe_identity_next(struct identity_history *history, unsigned *tried, enum
 	        [IDENTITY_PUBLIC] = options.has_public_address && !history->is_public_rejected,
 	};
 
-	if (result->code / 100 == 2)
+	if (exchange_probe_has_passed(result)) {
 		history->last_good = *identity;
+		return false;
+	}
 	if (!may_be_identity_rejection(result))
 		return false;
 	*tried |= 1U << *identity;

@@ -331,3 +331,4 @@ def test_undo_of_all_parts_closes_the_port_too(setup, is_restored):
 def test_stalwart_gets_an_address_outside_loopback_and_a_warning(setup):
     output = setup.run("--server", "stalwart")
     assert "address 169.254.25.25, port 925" in output and "35 unknown recipients" in output
+    assert "Before version 0.16, Stalwart needs a DNS name" in output and "rate limits" in output

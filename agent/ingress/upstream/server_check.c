@@ -50,8 +50,8 @@ static json_t *test_upstream_addr(struct ingress *ingress, enum upstream_family 
 static void on_recipient(void *context, const struct exchange_result *result)
 {
 	*(json_t **)context = json_pack("{s:s, s:i, s:s}", "result",
-	        result_word(result->code != 0, result->code / 100 == 2), "code", (int)result->code, "reason",
-	        reason_as_text(exchange_reason(result)).text);
+	        result_word(result->code != 0, exchange_probe_has_passed(result)), "code", (int)result->code,
+	        "reason", reason_as_text(exchange_reason(result)).text);
 }
 
 static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool is_external)

@@ -17,7 +17,7 @@ enum { SCAN_RETRY_MS = 5000, SCAN_INTERVAL_MS = 10 * 60000 };
 
 static enum server_state state_of(const struct exchange_result *result)
 {
-	if (result->code / 100 == 2)
+	if (exchange_probe_has_passed(result))
 		return SERVER_STATE_OK;
 	if (result->code == 0)
 		return SERVER_STATE_DOWN;

@@ -269,7 +269,7 @@ static bool try_next_identity(struct upstream *upstream)
 	if (probe_identity_next(
 	            &ingress->identities, &upstream->tried_identities, &upstream->identity, options, result))
 		return true;
-	if (result->code / 100 != 2)
+	if (!exchange_probe_has_passed(result))
 		*result = upstream->first_result;
 	return false;
 }

@@ -215,7 +215,8 @@ require_safe_bindings() {
 worse_reply() {
 	result --argjson before "$(baseline '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
 		def rank: if IN(503, 530) then 6 else . / 100 | floor end;
-		first(.domains[]? | .domain as $domain | .stranger | select((.code / 100 | floor) == $class)
+		first(.domains[]? | .domain as $domain | .stranger
+			| select(.result != "passed" and (.code / 100 | floor) == $class)
 			| ($before | map(select(.domain == $domain).stranger.code | select(. > 0))) as $codes
 			| ($codes[0] // 550) as $old
 			| select((.code | rank) > ($old | rank)) | "postmaster@\($domain): \(.reason)")'

@@ -243,8 +243,11 @@ print_other() {
 # Stalwart refuses a smarthost on loopback, so it needs the containers' address even on the host.
 print_stalwart() {
 	print_other $CONTAINER_ADDRESS
-	info "These settings have not been tested with Stalwart. Note that it bans an address
-		after 35 unknown recipients in a day, which mail queued during an outage can trigger.
+	info "Before version 0.16, Stalwart needs a DNS name instead of that address,
+		or all outbound mail bounces. Create an A record for %s
+		in one of your domains, and enter its name." $CONTAINER_ADDRESS
+	info "Raise Stalwart's two inbound rate limits, which slow down mail queued during an outage.
+		That mail can also get a sender banned, after 35 unknown recipients in a day.
 		To reduce the risk, list your recipients in %s." "$etc/recipients"
 }
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, queue_at, run_remedy
+from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, luz_offline, queue_at, run_remedy
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
 from tests.support.community import RELAY, SECONDS, UNITS
@@ -18,6 +18,20 @@ pytestmark = pytest.mark.sandbox(seconds=200)
 FILTER, FILTER_TRANSPORT = "127.0.0.1:10024", "smtp:[127.0.0.1]:10024"
 MARTA = f"marta@{LUZ}"
 TEO = "teo.example"
+
+# A Postfix policy service with Stalwart's limit: 25 RCPTs for each sender domain and valid recipient.
+RATE_LIMIT = """
+while IFS== read -r name value; do
+    case $name in
+    sender) domain=${value#*@} ;;
+    recipient) file=/tmp/limit-$domain-$value ;;
+    '')
+        echo >>"$file"
+        [ "$(wc -l <"$file")" -le 25 ] && action=DUNNO || action='452 4.4.5 Rate limit exceeded'
+        printf 'action=%s\\n\\n' "$action"
+    esac
+done
+"""
 
 
 @pytest.fixture
@@ -70,6 +84,29 @@ def test_stop_and_start_is_one_problem_and_one_recovery(community, luz):
     wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
     check(community, "luz", OK)
     assert [event.split("=")[-1] for event in events()[start:]] == ["mta_down", "health ok"]
+
+
+def test_server_stays_healthy_when_probes_use_up_its_rate_limit(community, luz):
+    ana = {"to": community["ana"].public, "machine": community.external}
+    luz.write("/etc/postfix/limit", RATE_LIMIT)
+    luz.run(
+        "postconf", "-M", "limit/unix=limit unix - n n - 0 spawn user=nobody argv=/bin/sh /etc/postfix/limit"
+    )
+    configure(
+        luz, "smtpd_recipient_restrictions=reject_unlisted_recipient, check_policy_service unix:private/limit"
+    )
+    for _ in range(30):  # each makes the ingress probe postmaster
+        assert smtp.rcpt(f"unknown@{LUZ}", EXTERNAL_SENDER, **ana).startswith("550 5.1.1")
+    assert smtp.rcpt(f"postmaster@{LUZ}", **ana).startswith("452 4.4.5")
+    check(community, "luz", OK)
+    with luz_offline(community):
+        queue_at(community, "ana")
+    wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
+
+    # Sendmail's reply to MAIL when its disk is full.
+    full = "check_sender_access static:{452 4.4.5 Insufficient disk space}"
+    configure(luz, "smtpd_delay_reject=no", f"smtpd_sender_restrictions={full}")
+    check(community, "luz", CRITICAL, "mta_defers")
 
 
 @pytest.mark.remedy("mta_queue_stuck")

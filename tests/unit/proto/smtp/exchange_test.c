@@ -257,10 +257,33 @@ static void tells_server_errors_from_spam_rejections(void **state)
 	}
 }
 
+static void probe_passes_a_rate_limit_but_not_a_full_disk(void **state)
+{
+	static const char *const failures[] = {
+	        "452 4.3.5 x\r\n", "452 4.4.3 x\r\n", "451 4.4.5 x\r\n", "452 x\r\n"};
+
+	(void)state;
+	connect_with(first_recipient);
+	reply("452 4.4.5 Rate limit exceeded, try again later.\r\n");
+	assert_true(exchange_probe_has_passed(&exchange.result));
+	for (size_t i = 0; i < sizeof failures / sizeof *failures; i++) {
+		connect_with(first_recipient);
+		reply(failures[i]);
+		assert_false(exchange_probe_has_passed(&exchange.result));
+	}
+	exchange_init(&exchange, &first_recipient);
+	reply("220 Hello\r\n");
+	reply("250 Hello\r\n");
+	reply("452 4.4.5 Insufficient disk space; try again later\r\n");
+	assert_int_equal(exchange.result.step, STEP_MAIL);
+	assert_false(exchange_probe_has_passed(&exchange.result));
+}
+
 UNIT_MAIN(T(one_connection_serves_all_recipients_and_the_message), T(sends_message_only_after_354),
         T(new_connection_replays_accepted_recipients), T(rejection_during_replay_yields_no_result),
         T(a_421_ends_the_connection), T(result_text_starts_with_final_code),
         T(falls_back_to_helo_if_ehlo_is_rejected), T(uses_opportunistic_tls_if_offered),
         T(ignores_replies_before_required_tls), T(sends_utf8_address_even_without_smtputf8),
         T(a_parameter_is_sent_only_if_it_is_needed_and_offered),
-        T(classifies_rejections_by_code_or_known_text), T(tells_server_errors_from_spam_rejections))
+        T(classifies_rejections_by_code_or_known_text), T(tells_server_errors_from_spam_rejections),
+        T(probe_passes_a_rate_limit_but_not_a_full_disk))
