@@ -98,6 +98,7 @@ cli_lib = static_library('cli',
   c_args: [
     '-DMESHD_LOCALEDIR="@0@"'.format(paths['localedir']),
     '-DPOSTFIX_CONFIG_DIR="@0@"'.format(paths['postfix_config_dir']),
+    '-DPOSTFIX_COMMAND_DIR="@0@"'.format(paths['postfix_command_dir']),
     '-DEXIM_UNIT="@0@"'.format(import('fs').name(paths['exim_program'])),
   ],
   dependencies: cli_deps)

@@ -50,7 +50,8 @@ uint64_t relay_stamp_take(const struct paths *paths, const struct config *config
 
 	stamp += config_stamp(paths) + certificate_stamp(config->certificate);
 	stamp += file_stamp(path_join(paths->etc, "acme-options").text);
-	stamp += stamp_of(paths->prefix, POSTFIX_CONFIG_DIR); /* the operator's Postfix */
+	stamp += stamp_of(paths->prefix, POSTFIX_CONFIG_DIR);              /* the operator's Postfix */
+	stamp += stamp_of(paths->prefix, POSTFIX_COMMAND_DIR "/postconf"); /* replaced by an upgrade */
 	stamp += file_stamp(path_join(paths->var, "helo-name").text);
 	stamp += file_stamp(path_join(paths->run, "public-address").text);
 	stamp += stamp_of(paths->var, "tables") + stamp_of(paths->var, "tables/milter");

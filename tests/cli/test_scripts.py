@@ -154,6 +154,7 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
         chain,
         server.etc / "meshd.conf",
         "etc/postfix/main.cf",
+        "usr/sbin/postconf",
         f"etc/meshd-relay/{NET}/main.cf",
         f"run/meshd/{NET}/public-address",
         f"var/lib/meshd/{NET}/helo-name",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl relay-config` when one of its child processes dies."""
+"""`meshctl relay-config` when one of its child processes dies, or Postfix is upgraded."""
 
 import os
 from pathlib import Path
@@ -23,7 +23,7 @@ def installed_files():
 
 
 @pytest.mark.sandbox(seconds=40)
-class TestDyingChild:
+class TestRelayConfig:
     mta_class = servers.Relay
 
     def test_configuration_stays_intact(self, mta):
@@ -45,3 +45,21 @@ class TestDyingChild:
         write(path, text.removesuffix("# edited\n"))
         assert relay_config({}).returncode == 0
         wait_until("the relay reloads", lambda: read(relay.log).count("reload -- ") > reloads)
+
+    def test_replaces_the_queue_manager_after_an_upgrade_of_postfix(self, relay):
+        """The old queue manager cannot talk to the delivery agents of a new version."""
+
+        def queue_managers():
+            master = read(f"{servers.RELAY_QUEUE}/pid/master.pid").strip()
+            return set(run("pgrep", "-P", master, "qmgr", check=False).stdout.split())
+
+        upgraded = "/usr/local/upgraded"
+        os.mkdir(upgraded)
+        version = '[ "$2" != mail_version ] || exec echo 3.99'
+        write(f"{upgraded}/postconf", f'#!/bin/sh\n{version}\nexec /usr/sbin/postconf "$@"\n')
+        os.chmod(f"{upgraded}/postconf", 0o755)
+        old = wait_until("the queue manager is running", queue_managers)
+        reloads = read(relay.log).count("reload -- ")
+        assert relay_config({"PATH": f"{upgraded}:{os.environ['PATH']}"}).returncode == 0
+        wait_until("the relay reloads", lambda: read(relay.log).count("reload -- ") > reloads)
+        wait_until("the old queue manager has exited", lambda: not old & queue_managers())
