@@ -17,10 +17,11 @@ from tests.support.community import RELAY, RELAY_CONFIG, RELAY_LOG, SECONDS, UNI
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, mailbox_messages
 
-pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 DOMAIN = "home.example"
+JUNK_SENDER = "offer@gone.example"  # the home always answers 450
 ALERTS = "/tmp/alerts"
 MESH_UNITS = f"tinc@{NET} {UNITS}"
 HOME_UNITS = f"postgrey postfix {MESH_UNITS}"
@@ -60,7 +61,7 @@ class Lab(Community):
         self.home.add_packages("postgrey")
         self.home.sh("sed -i '/postgrey/s/--delay=1/--delay=300/' /usr/local/bin/systemctl")
         self.home.sh("useradd -r -U postgrey && systemctl start postgrey")
-        policy = "permit_mynetworks, check_policy_service inet:127.0.0.1:10023"
+        policy = "permit_mynetworks, reject_unknown_sender_domain, check_policy_service inet:127.0.0.1:10023"
         self.home.run("postconf", "-e", f"smtpd_recipient_restrictions = {policy}")
 
     def skip(self, seconds):
@@ -82,11 +83,11 @@ class Lab(Community):
         wait_until("the relay's delivery attempts have ended", is_idle, SECONDS, interval=1)
 
     def pass_time(self, seconds):
-        """Advances the clocks and triggers one queue run on the relay."""
+        """Advances the clocks and starts the relay's periodic scan for mail that is due."""
         self.wait_until_idle()
         expected = self.attempts() + self.queued()
         self.skip(seconds)
-        self.vps.sh(f"postqueue -c {RELAY_CONFIG} -f")
+        self.vps.sh(f"postkick -c {RELAY_CONFIG} public qmgr D")
         wait_until("the relay has retried all mail", lambda: self.attempts() >= expected, SECONDS)
         self.wait_until_idle()
         self.check("vps")
@@ -96,17 +97,23 @@ class Lab(Community):
         self.home.sh(f"systemctl stop {HOME_UNITS}")
 
     def switch_home_on(self):
-        """Boots the home, which greylists the queued mail, and lets the relay retry."""
+        """Boots the home, which greylists the queued mail, and gives the relay ten minutes to deliver it."""
         start = len(self.vps.read(RELAY_LOG))
         sandbox.run("ip", "link", "set", "wan-home", "master", "wan")
         self.home.sh(f"systemctl start {HOME_UNITS}")
         wait_until("mail is greylisted", lambda: "Greylisted" in self.vps.read(RELAY_LOG)[start:], SECONDS)
+        self.wait_until_idle()
+        deadline = time.time() + self.offset + 10 * MINUTE
 
-        def is_delivered():
-            self.pass_time(10 * MINUTE)
-            return self.queued() == 0
+        def is_delivered_or_late():
+            self.skip(5)  # a long jump would look like another outage, and cause a flush
+            return self.has_only_junk() or time.time() + self.offset > deadline
 
-        wait_until("the queue is empty", is_delivered, SECONDS, interval=10)
+        wait_until("the backlog is delivered", is_delivered_or_late, 10 * MINUTE, interval=0.5)
+        assert self.has_only_junk()
+
+    def has_only_junk(self):
+        return all(JUNK_SENDER in line for line in self.queue("vps").splitlines() if "marta@" in line)
 
     def send(self, *senders):
         with smtp.Session(self.vps.public, machine=self.external) as session:
@@ -114,10 +121,12 @@ class Lab(Community):
             for sender in senders:
                 subject = f"letter {len(self.accepted)}"
                 assert session.submit(f"marta@{DOMAIN}", "Hello!", sender, subject).startswith("250")
-                self.accepted.append(subject)
+                if sender != JUNK_SENDER:
+                    self.accepted.append(subject)
 
     def missing(self):
         texts = "".join(message.text for message in mailbox_messages(self.home))
+        assert all(texts.count(f"Subject: {subject}\n") <= 1 for subject in self.accepted)
         return [subject for subject in self.accepted if f"Subject: {subject}\n" not in texts]
 
     def wait_for_missing(self, count):
@@ -144,11 +153,16 @@ def test_all_mail_arrives_after_21_days(lab):
     lab.switch_home_off()
     lab.send(EXTERNAL_SENDER, EXTERNAL_SENDER, "")
     lab.pass_time(15 * DAY)
-    lab.send("bank@outside.example")
+    lab.send(JUNK_SENDER, "bank@outside.example")
     lab.pass_time(6 * DAY)
     lab.switch_home_on()
     lab.wait_for_missing(0)
     assert not any("expir" in each["code"] for name in lab.members for each in lab.findings(name))
+    lab.check("home")
+    lab.wait_for_status("home", "OK: mail is arriving")
+    lab.wait_for_status("home", "1 message")
+    assert not any(each["code"].startswith("mta_") for each in lab.findings("home"))
+    lab.vps.sh(f"postsuper -c {RELAY_CONFIG} -d ALL deferred")
 
 
 def test_after_40_days_each_message_has_arrived_or_is_reported(lab):
