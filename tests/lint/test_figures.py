@@ -13,12 +13,21 @@ def test_no_figure_was_edited_by_hand():
     assert not stale, "run: python3 -m tests.tools.bench.page"
 
 
+def test_readmes_give_the_time_to_the_mailbox_and_its_cost():
+    sides = dict.fromkeys(plot.PEERS, 500) | {plot.OURS: 87.5, plot.REUSING: 148}
+    figures = [
+        Figure("Time", 87.5, "ms", key="delivered", sides=sides),
+        Figure("CPU", 1.24, RATIO, key="cpu_starttls_reuse", sides=sides),
+    ]
+    texts = page.documents({"relay": page.Result(figures, [], "Measured today.")})
+    assert all(text in texts[SOURCE / "README.md"] for text in ("87.5 ms", "148 ms", "1.24 times"))
+    assert all(text in texts[SOURCE / "README.es.md"] for text in ("87,5 ms", "148 ms", "1,24 veces"))
+
+
 def test_users_see_each_relays_figure_and_only_developers_see_the_target():
     sides = {plot.OURS: 12.5, plot.POSTFIX: 10.1, plot.REUSING: 7.25, plot.EXIM: 15, plot.TUNNEL: 5.5}
     figure = Figure("CPU", 1.24, RATIO, at_most=1.1, key="cpu_starttls_postfix", sides=sides)
     texts = page.documents({"relay": page.Result([figure], [], "Measured today.")})
-    assert all(text in texts[SOURCE / "README.md"] for text in ("12.5 ms", "10.1 ms", "7.25 ms", "5.5 ms"))
-    assert all(text in texts[SOURCE / "README.es.md"] for text in ("12,5 ms", "10,1 ms", "7,25 ms", "5,5 ms"))
     assert "| 12.5 | 10.1 | 7.25 | 15 | 5.5 |\n\nMeasured today." in texts[page.SUMMARY_PAGE]
     assert "at most" not in texts[page.SUMMARY_PAGE]
     assert "| **1.24×: missed** | at most 1.1 |" in texts[page.DETAILS_PAGE]

@@ -19,17 +19,15 @@ SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "
 # For each README: the summary line, and the thousands and decimal separators.
 _SUMMARIES = {
     "README.md": (
-        "A STARTTLS message takes {ours} ms of CPU time on the relay and your mail server combined, compared "
-        "with {postfix} ms through a stock Postfix relay ({reusing} ms if it reuses TLS connections) "
-        "and {tunnel} ms through a tunnel. "
-        "See [Performance](doc/reference/performance.md) for latency and memory.",
+        "With a 50 ms round trip from the relay, a message reaches the mailbox in {ours} ms, compared with "
+        "{reusing} ms through Postfix with TLS reuse, at {cost} times its CPU cost "
+        "([details](doc/reference/performance.md)).",
         ",.",
     ),
     "README.es.md": (
-        "Un mensaje con STARTTLS consume {ours} ms de CPU entre el relay y tu servidor de correo, frente a "
-        "{postfix} ms con un relay Postfix estándar ({reusing} ms si reutiliza las conexiones TLS) y "
-        "{tunnel} ms con un túnel. La "
-        "latencia y la memoria están en [Rendimiento](doc/reference/performance.md) (en inglés).",
+        "Con 50 ms de ida y vuelta desde el relay, un mensaje llega al buzón "
+        "en {ours} ms, frente a {reusing} ms con un relay Postfix que reutiliza las conexiones TLS, "
+        "a cambio de {cost} veces su tiempo de CPU ([detalles](doc/reference/performance.md), en inglés).",
         ".,",
     ),
 }
@@ -120,11 +118,11 @@ def documents(results):
     texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
     texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 
-    if cpu := by_key.get("cpu_starttls_postfix"):
-        servers = {"ours": plot.OURS, "postfix": plot.POSTFIX, "reusing": plot.REUSING, "tunnel": plot.TUNNEL}
+    if (cpu := by_key.get("cpu_starttls_reuse")) and (time := by_key.get("delivered")):
+        quoted = {"ours": time.sides[plot.OURS], "reusing": time.sides[plot.REUSING], "cost": cpu.value}
         for name, (summary, separators) in _SUMMARIES.items():
             local = str.maketrans(",.", separators)
-            values = {key: number(cpu.sides[server]).translate(local) for key, server in servers.items()}
+            values = {key: number(value).translate(local) for key, value in quoted.items()}
             texts[SOURCE / name] = _fill(SOURCE / name, {"figures": summary.format(**values)})
     return texts
 
