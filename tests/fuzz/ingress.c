@@ -174,6 +174,7 @@ void fuzz_ingress(struct bytes input)
 	session.smtp.output = NULL;
 	while (session.smtp.state != SMTP_CLOSED) {
 		bool is_live = session.smtp.envelope.origin.is_live;
+		bool expects_message = session.is_xdata && session.request != REQUEST_DELIVERY;
 
 		if (session.smtp.state <= SMTP_READY) {
 			transaction.accepted_count = 0;
@@ -185,6 +186,9 @@ void fuzz_ingress(struct bytes input)
 		}
 		if (session.request == REQUEST_RECIPIENT || session.request == REQUEST_DELIVERY)
 			decide(&transaction, &session);
+		else if (session.request == REQUEST_SPOOL && session.smtp.envelope.size > INGRESS_MESSAGE_MAX)
+			relay_session_answer(
+			        &session, ANSWER_NO_SPACE); /* lets the input simulate a full disk */
 		else if (session.request != REQUEST_NONE)
 			relay_session_answer(&session, ANSWER_OK);
 		else if (chunk.length > 0 || (chunk = fuzz_take(&commands, CHUNK_SIZE)).length > 0)
@@ -193,6 +197,10 @@ void fuzz_ingress(struct bytes input)
 			break;
 		/* A relay would bounce a queued message after 5xx. */
 		INVARIANT(session.smtp.output == NULL || session.smtp.output[0] != '5' || is_live);
+		/* The text after XDATA is either read silently as a message, or not read at all. */
+		if ((expects_message || session.is_xdata) && session.smtp.state != SMTP_CLOSED)
+			INVARIANT(session.smtp.output == NULL &&
+			          (session.smtp.state == SMTP_IN_DATA || session.request == REQUEST_SPOOL));
 		INVARIANT(!session.is_canary || session.smtp.recipient_count == 1);
 		session.smtp.output = NULL;
 	}

@@ -105,6 +105,19 @@ def test_message_is_copied_and_deferred(home, server, start):
     assert not any(path.stat().st_mode & 0o077 for path in (MAILDIR, *MAILDIR.rglob("*")))
 
 
+def test_kept_link_does_not_bypass_rescue(home, start):
+    """SPEC 9.1"""
+    kept = home.connect()
+    assert kept.send(live=True).startswith("250")
+    start("Maildir")
+    assert kept.mail(live=True) == ""
+
+    relay = home.connect()
+    relay.mail()
+    assert relay.command("RCPT TO:<luz@luz.test>").startswith("250")
+    assert relay.command("XDATA\r\nRSET\r\n.").startswith("451 4.5.1") and relay.read_reply() == ""
+
+
 def test_second_run_skips_copied_messages_even_if_deleted(home, start):
     rescue = start("Maildir")
     offer(home.connect(), "A1", "luz")

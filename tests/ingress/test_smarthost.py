@@ -179,6 +179,15 @@ def test_without_the_password_nothing_is_sent(home, ana):
 # --- Mail ---
 
 
+def test_text_after_xdata_is_not_read_as_commands(home, ana):
+    """SPEC 9.2"""
+    client = log_in()
+    client.send("XDATA\r\nRSET\r\n.\r\n")
+    assert client.getreply()[0] == 451
+    with pytest.raises(smtplib.SMTPServerDisconnected):
+        client.getreply()
+
+
 def test_message_streams_through_unchanged_and_is_logged(home, ana):
     message = b"Subject: x\r\n\r\n.\r\n" + (b".\xe9" + b"x" * 3000 + b"\r\n") * 7000
     client = log_in()
