@@ -5,6 +5,7 @@
  *
  * The queues are read first, so a message delivered in the meantime appears twice instead of being missed.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "proto/ingress/verdict.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/queued_message.h"
+#include "store/config/config_files.h"
 #include "store/message_log.h"
 
 enum { SHOWN_MAX = 100 }; /* only this many of the newest messages are kept per source */
@@ -239,9 +241,27 @@ static enum exit_status collect(const struct cli *cli, struct trace *trace)
 	return status;
 }
 
+/* Prints a command that finds the mail that this relay forwarded without queuing it. */
+static void print_log_search(const struct trace *trace)
+{
+	char pattern[QUEUED_ADDRESS_SIZE] = "";
+
+	/* A wildcard replaces each character that the shell or grep might interpret. */
+	for (size_t i = 0; trace->address[i] != '\0'; i++) {
+		char c = trace->address[i];
+
+		pattern[i] = (char)(isalnum((unsigned char)c) || strchr("@+-_", c) != NULL ? c : '.');
+	}
+	print_wrapped(
+	        stdout, 0, _("To search this relay's log for mail that it forwarded or rejected, run:"));
+	printf("  journalctl --namespace=meshd-relay -u meshd-relay@%s | grep -ie %s\n", trace->paths->net,
+	        pattern);
+}
+
 enum exit_status command_trace(struct cli *cli)
 {
 	const char *since = cli_option(cli, "--since");
+	bool is_relay = config_has_relay_queue(&cli->paths); /* before collect() drops privileges */
 	struct trace trace = {.paths = &cli->paths};
 	enum exit_status status;
 
@@ -258,6 +278,8 @@ enum exit_status command_trace(struct cli *cli)
 		        json_pack("{s:s, s:O, s:O, s:b}", "address", trace.address, "messages",
 		                trace.messages, "unanswered", trace.unanswered, "is_cut",
 		                trace.is_truncated));
+	if (status == EXIT_OK && is_relay && !cli->is_json)
+		print_log_search(&trace);
 	json_decref(trace.messages);
 	json_decref(trace.unanswered);
 	return status;

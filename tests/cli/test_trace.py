@@ -70,6 +70,13 @@ def test_shows_live_rejection(server, trace):
     assert "Rejected: relayed by ana." in screen and "  > 554 5.7.1 Listed" in screen
 
 
+def test_only_a_relay_suggests_searching_its_log(server, trace):
+    assert "journalctl" not in server.ok("trace", "luz.example")
+    (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
+    assert server.ok("trace", "o'neil+$x@luz.example").endswith(" | grep -ie o.neil+.x@luz.example\n")
+    assert trace("luz.example")  # the JSON is still valid
+
+
 def test_since_takes_an_age_or_a_time(trace):
     between_the_attempts = time.localtime(NOW - 7 * HOUR // 2)
     for since in (

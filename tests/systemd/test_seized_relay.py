@@ -71,6 +71,16 @@ def on_disk(ana, texts):
     return set(found.stdout.splitlines())
 
 
+def test_trace_leads_to_the_logged_delivery(community):
+    ana = community["ana"]
+    with smtp.Session(ana.public, machine=community.external) as session:
+        session.command(f"EHLO {community.external.host}")
+        queue_id = session.submit(RECIPIENT).split()[-1]
+    search = ana.sh(f"meshctl trace {RECIPIENT}").splitlines()[-1]
+    (line,) = community.wait_for_output("ana", f"{search} | grep status=sent", queue_id).splitlines()
+    assert f"{queue_id}: from=<{smtp.SENDER}>, to=<{RECIPIENT}>" in line and line.endswith("(250 2.0.0 Ok)")
+
+
 def test_fast_live_delivery_leaves_no_sender_on_disk(community):
     ana = community["ana"]
     senders = send(community, 10)
