@@ -2,11 +2,12 @@
 """Measures the idle cost of a home with four relays (paz) and a relay for four homes (rosa).
 
 Health checks run often after setup and then back off, so the machines use an accelerated clock: one hour to
-reach steady state and one hour of measurement.
+reach steady state and one hour of measurement. Meanwhile, the other members receive an occasional message.
 """
 
 import collections
 import contextlib
+import itertools
 import re
 import socket
 import time
@@ -23,7 +24,7 @@ from tests.tools.bench.cgroups import CpuMeter
 from tests.tools.bench.disk import Disk, changed_paths
 from tests.tools.bench.fast_clock import FastClock
 from tests.tools.bench.lab import MESHD, Lab
-from tests.tools.bench.report import Figure, profile
+from tests.tools.bench.report import AFTER_SILENCE, Figure, profile
 from tests.tools.bench.usage import private_mib_by_program
 
 # A member with a warning never reaches steady state, hence two or more relays per home and two publishers.
@@ -34,6 +35,8 @@ SPEED, SETTLING_SECONDS, COUNTED_SECONDS = 24, 65 * MINUTE, HOUR
 QUICK = 10, 5 * MINUTE, 10 * MINUTE  # for --quick; too short to reach steady state
 COMMIT_SECONDS, WRITE_BACK_SECONDS = 5, 30  # kernel timers, which the fast clock does not affect
 JOB_SAMPLE_SECONDS = 0.002  # real time
+# The homes take turns, so each waits longer than the 400 s for which its last message could keep a link open.
+UNOBSERVED_HOMES, MESSAGE_INTERVAL_SECONDS = ("luz", "ivo", "eva"), 150
 
 ETH_P_ALL, ETH_P_IP, SO_RCVBUFFORCE = 0x0003, 0x0800, 33
 DNS_PORT, DNS_HEADER_BYTES, UDP_HEADER_BYTES = 53, 12, 8
@@ -173,6 +176,18 @@ def figures(role, observer, limits):
     yield Figure(f"{role}: meshd log during the measurement", len(observer.events), "lines", note=events)
 
 
+def send_occasional_mail(lab, clock, seconds):
+    """Sends messages through ana for this long. Returns whether each of them found a kept link."""
+    began, homes, found = clock.now(), itertools.cycle(UNOBSERVED_HOMES), []
+    for elapsed in range(0, seconds, MESSAGE_INTERVAL_SECONDS):
+        home = next(homes)
+        before = lab.milter_links("ana", home)
+        lab.send_one("ana", home)
+        found.append(bool(before) and lab.milter_links("ana", home) <= before)
+        clock.sleep(max(began + elapsed + MESSAGE_INTERVAL_SECONDS - clock.now(), 0))
+    return found
+
+
 def run(options):
     speed, settling_seconds, counted_seconds = (
         QUICK if options.quick else (SPEED, SETTLING_SECONDS, COUNTED_SECONDS)
@@ -188,12 +203,14 @@ def run(options):
     lab = Lab(options.build, RELAYS_OF, prepare)
     lab.add_publisher("teo")
     meters = {name: CpuMeter(lab[name]) for name in disks}
+    for name in UNOBSERVED_HOMES:
+        lab.send_one("ana", name)  # so that a home's first message is not an event during the measurement
     clock.speed_up(speed)
     start_relay_timer(lab["rosa"], clock, meters["rosa"])
     clock.sleep(settling_seconds)
 
     home, relay = (Observer(lab[name], clock, meters[name], disks[name]) for name in ("paz", "rosa"))
-    clock.sleep(counted_seconds)
+    found = send_occasional_mail(lab, clock, counted_seconds)
     home.stop()
     relay.stop()
 
@@ -201,6 +218,8 @@ def run(options):
     yield from figures("Idle home with four relays", home, limits)
     limits = {"writes": 88, "queries": 29_333}
     yield from figures("Idle relay for four homes", relay, limits)
+    note = f"{sum(found)} of {len(found)} messages"
+    yield Figure(f"{AFTER_SILENCE}: finds a kept link", 100 * sum(found) / len(found), "%", note=note)
 
     # Make sure the community still works, since a broken one would also look cheap.
     lab.wait_for_relays("paz", RELAYS_OF["paz"], seconds=5)

@@ -210,6 +210,11 @@ class Lab(Community):
         """Counts the open connections to a home's mail server."""
         return len(self[home].sh("ss -Htn state established sport = :25").splitlines())
 
+    def milter_links(self, relay, home):
+        """Returns the local endpoints of the links from a relay's milter to a home."""
+        listing = self[relay].sh(f"ss -Htnp state established dst {self[home].vpn}")
+        return {line.split()[2] for line in listing.splitlines() if '"meshd-milter"' in line}
+
     def pid(self, name, unit=INGRESS):
         return int(self[name].read(f"/run/{unit}.pid"))
 

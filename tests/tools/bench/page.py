@@ -112,9 +112,11 @@ def documents(results):
     if relay := results.get("relay"):
         blocks["comparison"] = f"{_comparison(by_key)}\n\n{relay.machine}"
     if idle := results.get("idle"):
-        # The figures without a profile only check the measurement itself.
+        # The figures without a profile are not costs.
         rows = [[each.name, each.measured] for each in idle.figures if each.profile]
         blocks["idle_cost"] = f"{_table(['Measurement', 'Result'], rows)}\n\n{idle.machine}"
+    if rows := [[each.name, each.measured] for each in figures if each.name.startswith(report.AFTER_SILENCE)]:
+        blocks["silence"] = _table(["Measurement", "Result"], rows)
     texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
     texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 

@@ -11,7 +11,7 @@ import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.support import smtp
+from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, RELAY_LOG
 from tests.support.world import EXTERNAL_SENDER
 from tests.tools.bench import peers
@@ -19,7 +19,7 @@ from tests.tools.bench.cgroups import CpuMeter, MemoryLimit
 from tests.tools.bench.disk import Disk
 from tests.tools.bench.lab import MESHD, MESSAGE_BYTES, ROUND_TRIP_MS, SESSIONS, Lab, in_parallel, text_of
 from tests.tools.bench.plot import DIRECT, EXIM, OURS, PEERS, POSTFIX, REUSING, TUNNEL
-from tests.tools.bench.report import RATIO, Figure, isolated, number, profile, ratio
+from tests.tools.bench.report import AFTER_SILENCE, RATIO, Figure, isolated, number, profile, ratio
 from tests.tools.bench.usage import private_mib_by_program
 
 SERVERS = {OURS: "rosa", POSTFIX: "plain", REUSING: "reuse", EXIM: "exim", TUNNEL: "tunnel", DIRECT: "luz"}
@@ -130,7 +130,7 @@ def cpu_time(lab):
     assert reused > 0.5 and peers.reused_share(lab["plain"]) == 0, reused
     yield Figure(f"{REUSING}: deliveries over a reused connection", 100 * reused, "%")
 
-    for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.35)):
+    for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.05)):
         totals = {server: [each.total() for each in batches[server, uses_tls]] for server in SERVERS}
         sides = {server: statistics.mean(values) for server, values in totals.items()}
         parts = profile(sum(batches[OURS, uses_tls], collections.Counter()), 1 / rounds)
@@ -178,14 +178,28 @@ def distance(lab):
         accepted_ms = send_message(lab, server, True).total()
         return accepted_ms, 1000 * (lab.take_mail("luz", 1) - began)
 
+    def time_without_link():
+        """A link is usually missing because its worker has exited, so this includes starting another."""
+        parent = lab["rosa"].sh(f"pgrep --parent {lab.pid('rosa', RELAY)} --exact meshd-milter")
+        if lab.milter_links("rosa", "luz"):
+            sandbox.kill("--parent", parent.strip())
+        return time_message(OURS)
+
     with lab.added_latency("luz", ROUND_TRIP_MS):
+        samples = [time_without_link() for _ in range(count)]
+        cold_accepted, cold_delivered = map(statistics.median, zip(*samples))
         for server in (OURS, *PEERS):
             samples = [time_message(server) for _ in range(count)]
             accepted[server], delivered[server] = map(statistics.median, zip(*samples))
     assert peers.has_only_cut_through(lab["exim"])
     link = f"{ROUND_TRIP_MS} ms round trip"
-    yield compared(f"Time until accepted, {link}", accepted, "ms", at_most=500, key="accepted", is_timed=True)
-    yield compared(f"Time until in the mailbox, {link}", delivered, "ms", key="delivered", is_timed=True)
+    yield compared(f"Time until accepted, {link}", accepted, "ms", at_most=150, key="accepted", is_timed=True)
+    name, fastest = f"Time until in the mailbox, {link}", min(delivered[peer] for peer in PEERS)
+    yield compared(name, delivered, "ms", at_most=fastest, key="delivered", is_timed=True)
+    share = ratio(delivered[OURS], delivered[REUSING])
+    yield Figure(f"{name}, vs. {REUSING}", share, RATIO, at_most=0.8, is_timed=True)
+    for until, ms in (("accepted", cold_accepted), ("in the mailbox", cold_delivered)):
+        yield Figure(f"{AFTER_SILENCE}: time until {until} without a link, {link}", ms, "ms", is_timed=True)
 
 
 def peak_memory(lab, server):

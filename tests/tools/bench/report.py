@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 _PARTS_MAX = 10  # in a profile
 RATIO = "×"  # the unit of a figure that compares two measurements from the same run
+AFTER_SILENCE = "One message after silence"  # begins the names of figures from two suites
 REGRESSION_FACTOR = 1.5  # single rounds on an idle machine differ from their median by up to a third
 
 
