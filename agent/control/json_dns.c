@@ -78,10 +78,10 @@ static json_t *policy_object(const struct sts_plan *plan)
 {
 	json_t *object = json_object(), *patterns = json_array();
 
-	set_text(object, "mode", sts_mode_keywords[plan->mode]);
+	set_text(object, "mode", sts_mode_keywords[plan->policy.mode]);
 	set_integer(object, "max_age_s", plan->max_age_s);
-	for (unsigned i = 0; i < plan->pattern_count; i++)
-		append(patterns, json_string(plan->patterns[i]));
+	for (unsigned i = 0; i < plan->policy.count; i++)
+		append(patterns, json_string(plan->policy.patterns[i].text));
 	set(object, "mx", patterns);
 	return object;
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/mta_sts.h"
 
-#include <stdlib.h>
-
 #include "proto/health/domain_findings.h"
 #include "proto/health/mx_plan.h"
 #include "proto/health/mx_tls.h"
+#include "proto/util/sorted.h"
 
 enum {
 	DEFAULT_MAX_AGE_S = 7 * 86400,
@@ -33,7 +32,8 @@ static bool has_invalid_certificate(const struct audited_domain *entry, const ch
 }
 
 /* Returns an MX host that the policy permits and that is one of our relays with this result, or NULL. */
-static const char *find_listed_relay(const struct audited_domain *entry, enum certificate_check result)
+static const char *find_listed_relay(
+        const struct audited_domain *entry, const struct sts_policy *policy, enum certificate_check result)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
 
@@ -41,7 +41,7 @@ static const char *find_listed_relay(const struct audited_domain *entry, enum ce
 		const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, zone->records[i].host);
 
 		if (host != NULL && host->relay.length > 0 && host->certificate == result &&
-		        !mx_tls_policy_omits(&entry->last_policy, host->name))
+		        !mx_tls_policy_omits(policy, host->name))
 			return host->name;
 	}
 	return NULL;
@@ -63,8 +63,8 @@ static bool is_abandoned(const struct health_inputs *inputs, const struct audite
  * Returns a primary MX host if senders reject all of them, or else NULL. Senders always skip our own name, so
  * it counts only if it is alone. A domain that does not use that name yet is not ours to judge.
  */
-static const char *find_rejected_primary(
-        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
+static const char *find_rejected_primary(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_domain *entry, const struct sts_policy *policy)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
 	int primary = -1; /* an index into the records */
@@ -77,27 +77,13 @@ static const char *find_rejected_primary(
 			own_name = record->host;
 		} else if (!is_abandoned(inputs, entry, record) &&
 		           (primary < 0 || record->preference == zone->records[primary].preference)) {
-			if (!mx_tls_policy_omits(&entry->last_policy, record->host) &&
+			if (!mx_tls_policy_omits(policy, record->host) &&
 			        !has_invalid_certificate(entry, record->host))
 				return NULL;
 			primary = (int)i;
 		}
 	}
 	return own_name != NULL && primary >= 0 ? zone->records[primary].host : own_name;
-}
-
-/*
- * Returns an MX host that the domain depends on but that fails the policy, or NULL. A backup MX is no
- * substitute for the primary unless it is our relay, since we cannot tell whether senders reach it.
- */
-static const char *find_rejected_host(
-        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
-{
-	const char *relay = find_listed_relay(entry, CERTIFICATE_INVALID);
-
-	if (relay != NULL || find_listed_relay(entry, CERTIFICATE_VALID) != NULL)
-		return relay;
-	return find_rejected_primary(ctx, inputs, entry);
 }
 
 /* Returns true if `pattern` covers a name in a pool that belongs to none of the relays that we allow. */
@@ -119,14 +105,28 @@ static bool is_former_relay(
 	return !settings->relay || !host_is_named_for(pattern, ctx->key);
 }
 
-static const char *find_former_relay(
-        const struct context *ctx, const struct health_inputs *inputs, const struct tls_audit *policy)
+/* What is wrong with the policy that senders have. The names are NULL if nothing is. */
+struct problems {
+	bool is_enforced;
+	const char *rejected; /* an MX host that the domain depends on, but that fails the policy */
+	const char *former;   /* a pattern that covers a former relay */
+};
+
+static struct problems find_problems(
+        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
-	for (unsigned i = 0; i < policy->host_count; i++) {
-		if (policy->hosts[i].is_in_policy && is_former_relay(ctx, inputs, policy->hosts[i].name))
-			return policy->hosts[i].name;
+	const struct sts_policy *policy = &domain_history_get(inputs->histories, entry->domain)->policy;
+	struct problems found = {.is_enforced = policy->mode == STS_MODE_ENFORCE,
+	        .rejected = find_listed_relay(entry, policy, CERTIFICATE_INVALID)};
+
+	/* A backup MX counts only if it is our relay, since we cannot tell whether senders reach others. */
+	if (found.rejected == NULL && find_listed_relay(entry, policy, CERTIFICATE_VALID) == NULL)
+		found.rejected = find_rejected_primary(ctx, inputs, entry, policy);
+	for (unsigned i = 0; i < policy->count && found.former == NULL; i++) {
+		if (is_former_relay(ctx, inputs, policy->patterns[i].text))
+			found.former = policy->patterns[i].text;
 	}
-	return NULL;
+	return found;
 }
 
 /* --- Warnings --- */
@@ -141,11 +141,9 @@ static struct finding *warn(
 	return finding;
 }
 
-static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry)
+static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry,
+        const char *rejected, const char *former)
 {
-	const char *rejected = find_rejected_host(scan->ctx, scan->inputs, entry);
-	const char *former = find_former_relay(scan->ctx, scan->inputs, &entry->last_policy);
-
 	if (rejected != NULL) {
 		struct finding *finding = warn(scan, FINDING_MX_STS_UNCOVERED, entry->domain, rejected);
 
@@ -165,9 +163,10 @@ void mta_sts_warnings_add(struct warning_scan *scan)
 	for (unsigned i = 0; i < scan->inputs->auditor->count; i++) {
 		const struct audited_domain *entry = &scan->inputs->auditor->list[i];
 		const struct tls_audit *tls = &entry->audit.tls;
+		const struct problems found = find_problems(scan->ctx, scan->inputs, entry);
 
-		if (entry->last_policy.sts_mode == STS_MODE_ENFORCE)
-			check_enforced_policy(scan, entry);
+		if (found.is_enforced)
+			check_enforced_policy(scan, entry, found.rejected, found.former);
 		if (tls->lacks_curl)
 			warn(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->detail = "no_curl";
 		else if (tls->sts_scope == STS_SCOPE_POLICY && tls->sts_mode == STS_MODE_UNKNOWN)
@@ -182,8 +181,8 @@ struct planner {
 	const struct health_inputs *inputs;
 	const struct path_check *check;
 	const struct audited_domain *entry;
+	struct problems problems;
 	bool mx_points_to_us;
-	const char *rejected; /* the result of find_rejected_host() */
 	unsigned relay_count; /* relays in the planned policy */
 	bool differs;         /* the planned policy is not the one being served */
 	struct sts_plan plan;
@@ -203,6 +202,7 @@ static bool is_wanted_relay(const struct planner *planner, const struct tls_host
 /* Keeps the operator's own entries, and adds the other MX hosts that senders need. */
 static bool is_wanted_server(const struct planner *planner, const struct tls_host *host)
 {
+	const char *rejected = planner->problems.rejected;
 	uint8_t key[KEY16_SIZE];
 
 	if (settings_is_pool_host(planner->ctx->settings, host->name) ||
@@ -210,22 +210,17 @@ static bool is_wanted_server(const struct planner *planner, const struct tls_hos
 		return false;
 	if (planner->plan.is_offer)
 		return host->certificate == CERTIFICATE_VALID && host->relay.length == 0;
-	return host->is_in_policy ||
-	       (planner->rejected != NULL && strcmp(host->name, planner->rejected) == 0);
-}
-
-static int by_pattern(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
+	return host->is_in_policy || (rejected != NULL && strcmp(host->name, rejected) == 0 &&
+	                                     !key16_is_label_of(planner->ctx->key, rejected));
 }
 
 static void plan_policy(struct planner *planner)
 {
 	const struct tls_audit *tls = &planner->entry->audit.tls;
-	struct sts_plan *plan = &planner->plan;
+	struct sts_policy *policy = &planner->plan.policy;
 
-	plan->mode = tls->sts_scope == STS_SCOPE_POLICY ? tls->sts_mode : STS_MODE_TESTING;
-	plan->max_age_s = tls->max_age_s > 0 ? tls->max_age_s : DEFAULT_MAX_AGE_S;
+	policy->mode = tls->sts_scope == STS_SCOPE_POLICY ? tls->sts_mode : STS_MODE_TESTING;
+	planner->plan.max_age_s = tls->max_age_s > 0 ? tls->max_age_s : DEFAULT_MAX_AGE_S;
 	for (unsigned i = 0; i < tls->host_count; i++) {
 		const struct tls_host *host = &tls->hosts[i];
 		bool is_relay = is_wanted_relay(planner, host);
@@ -234,9 +229,9 @@ static void plan_policy(struct planner *planner)
 		planner->relay_count += is_relay;
 		planner->differs |= is_wanted != host->is_in_policy;
 		if (is_wanted)
-			plan->patterns[plan->pattern_count++] = host->name;
+			policy->patterns[policy->count++] = domain_name_of(text_bytes(host->name));
 	}
-	qsort((void *)plan->patterns, plan->pattern_count, sizeof *plan->patterns, by_pattern);
+	sorted_sort(policy->patterns, policy->count, sizeof *policy->patterns, by_name);
 }
 
 static bool has_earlier_problem(const struct planner *planner)
@@ -282,11 +277,10 @@ static enum sts_step step_without_policy(struct planner *planner)
 static enum sts_step step_with_policy(struct planner *planner)
 {
 	const struct tls_audit *tls = &planner->entry->audit.tls;
-	const char *rejected = find_rejected_host(planner->ctx, planner->inputs, planner->entry);
+	const char *rejected = planner->problems.rejected;
 	bool lacks_certificate = rejected != NULL && has_invalid_certificate(planner->entry, rejected);
 	/* Any other change to the policy waits until a relay has a certificate. */
-	bool is_urgent = !lacks_certificate &&
-	                 (rejected != NULL || find_former_relay(planner->ctx, planner->inputs, tls) != NULL);
+	bool is_urgent = !lacks_certificate && (rejected != NULL || planner->problems.former != NULL);
 
 	if (lacks_certificate && !settings_is_pool_host(planner->ctx->settings, rejected)) {
 		planner->plan.host = rejected;
@@ -294,41 +288,30 @@ static enum sts_step step_with_policy(struct planner *planner)
 	}
 	if (has_earlier_problem(planner))
 		return STS_STEP_BLOCKED;
-	if (rejected != NULL && !key16_is_label_of(planner->ctx->key, rejected))
-		planner->rejected = rejected;
 	plan_policy(planner);
-	if (planner->differs && planner->plan.pattern_count > 0 && (planner->relay_count > 0 || is_urgent))
+	if (planner->differs && planner->plan.policy.count > 0 && (planner->relay_count > 0 || is_urgent))
 		return STS_STEP_POLICY;
 	if (planner->relay_count == 0 && (tls->sts_mode == STS_MODE_ENFORCE || planner->mx_points_to_us))
 		return tls->has_tested_relay ? STS_STEP_NO_CERTIFICATE : STS_STEP_UNTESTED;
 	return mx_step(planner);
 }
 
-/* Deleting the TXT record does not recall the policy from senders' caches (RFC 8461 8.3). */
-static enum sts_step step_without_record(const struct planner *planner)
-{
-	const struct tls_audit *policy = &planner->entry->last_policy;
-
-	if (policy->sts_mode == STS_MODE_ENFORCE &&
-	        (find_rejected_host(planner->ctx, planner->inputs, planner->entry) != NULL ||
-	                find_former_relay(planner->ctx, planner->inputs, policy) != NULL))
-		return STS_STEP_WITHDRAW;
-	return STS_STEP_UNUSED;
-}
-
 static enum sts_step next_step(struct planner *planner)
 {
 	const struct mx_status *mx = mx_monitor_get(planner->inputs->mx_monitor, planner->check->domain);
-	enum sts_scope scope = domain_auditor_sts_scope(planner->inputs->auditor, planner->ctx, mx);
+	enum sts_scope scope = domain_auditor_sts_scope(
+	        planner->inputs->auditor, planner->ctx, planner->inputs->histories, mx);
+	bool is_harmful = planner->problems.rejected != NULL || planner->problems.former != NULL;
 	const struct tls_audit *tls = &planner->entry->audit.tls;
 
 	if (mx != NULL && mx->sts == STS_RECORD_UNKNOWN)
 		return STS_STEP_NO_LOOKUP;
 	if (mx == NULL || scope == STS_SCOPE_NONE)
 		return STS_STEP_UNUSED;
+	/* Deleting the TXT record does not recall the policy from senders' caches (RFC 8461 8.3). */
 	if (scope == STS_SCOPE_CERTIFICATES &&
 	        !domain_auditor_is_offering(planner->inputs->auditor, planner->ctx))
-		return step_without_record(planner);
+		return is_harmful ? STS_STEP_WITHDRAW : STS_STEP_UNUSED;
 	planner->plan.is_offer = scope == STS_SCOPE_CERTIFICATES;
 	if (scope != tls->sts_scope)
 		return STS_STEP_NO_LOOKUP;
@@ -344,7 +327,8 @@ struct sts_plan mta_sts_plan(
         const struct context *ctx, const struct health_inputs *inputs, const struct path_check *check)
 {
 	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, check->domain);
-	struct planner planner = {ctx, inputs, check, entry, .plan.reason = entry->audit.tls.sts_reason};
+	struct planner planner = {ctx, inputs, check, entry, find_problems(ctx, inputs, entry),
+	        .plan.reason = entry->audit.tls.sts_reason};
 
 	planner.plan.step = next_step(&planner);
 	return planner.plan;

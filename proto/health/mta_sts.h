@@ -40,10 +40,8 @@ struct sts_plan {
 	struct reason reason; /* if STS_STEP_UNREADABLE */
 
 	/* The policy to serve, if STS_STEP_OFFER or STS_STEP_POLICY */
-	enum sts_mode mode;
+	struct sts_policy policy;
 	uint32_t max_age_s;
-	const char *patterns[TLS_HOSTS_MAX]; /* sorted */
-	unsigned pattern_count;
 };
 
 /* Returns the next step for the domain of `check`. */

@@ -33,8 +33,8 @@ enum sts_host mx_tls_judge_host(const struct context *ctx, const struct health_i
 bool mx_tls_policy_permits_relays(
         const struct context *ctx, const struct health_inputs *inputs, const char *domain);
 
-/* Returns true if we have read the policy, and it has no use for the host `name`. */
-bool mx_tls_policy_omits(const struct tls_audit *tls, const char *name);
+/* Returns true if `policy` has no use for the host `name`. */
+bool mx_tls_policy_omits(const struct sts_policy *policy, const char *name);
 
 /*
  * Returns the former relay that `pin` was published for, if our static MX `host` now points to other relays

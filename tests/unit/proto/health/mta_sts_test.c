@@ -101,8 +101,8 @@ static void stale_policy_alerts_only_if_enforced(void **state)
 	expect(FINDING_NONE, STS_STEP_DONE);
 	hosts[RELAY].is_in_policy = false;
 	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
-	assert_int_equal(plan().pattern_count, 2);
-	assert_string_equal(plan().patterns[0], hosts[RELAY].name);
+	assert_int_equal(plan().policy.count, 2);
+	assert_string_equal(plan().policy.patterns[0].text, hosts[RELAY].name);
 	assert_int_equal(plan().max_age_s, MAX_AGE_S);
 	cluster_raise_alert(LUZ, FINDING_MX_STS_UNCOVERED);
 	mode = STS_MODE_TESTING;
@@ -181,7 +181,7 @@ static void former_relay_alerts_even_without_an_mx_record(void **state)
 	expect(FINDING_MX_STS_FORMER_RELAY, STS_STEP_POLICY);
 	hosts[OTHER] = (struct tls_host){"*.mx.libre.test", .is_in_policy = true};
 	expect(FINDING_MX_STS_FORMER_RELAY, STS_STEP_POLICY);
-	assert_int_equal(plan().pattern_count, 2);
+	assert_int_equal(plan().policy.count, 2);
 	mode = STS_MODE_TESTING;
 	expect(FINDING_NONE, STS_STEP_POLICY);
 }
@@ -196,8 +196,8 @@ static void offers_a_policy_on_request_with_two_certified_relays(void **state)
 	expect(FINDING_NONE, STS_STEP_TOO_FEW_CERTIFICATES);
 	hosts[OTHER] = relay_host(EVA);
 	expect(FINDING_NONE, STS_STEP_OFFER);
-	assert_int_equal(plan().pattern_count, 3);
-	assert_int_equal(plan().mode, STS_MODE_TESTING);
+	assert_int_equal(plan().policy.count, 3);
+	assert_int_equal(plan().policy.mode, STS_MODE_TESTING);
 	cluster_wait(180);
 	expect(FINDING_NONE, STS_STEP_UNUSED);
 }
@@ -226,7 +226,7 @@ static void dead_old_server_does_not_satisfy_the_policy(void **state)
 	assert_string_equal(cluster_warning(LUZ, FINDING_MX_STS_UNCOVERED)->detail, "only_mx");
 }
 
-static void deleting_the_record_does_not_end_a_cached_policy(void **state)
+static void cached_policy_outlasts_its_record_and_a_restart(void **state)
 {
 	(void)state;
 	expect(FINDING_NONE, STS_STEP_DONE);
@@ -235,14 +235,18 @@ static void deleting_the_record_does_not_end_a_cached_policy(void **state)
 	expect(FINDING_NONE, STS_STEP_UNUSED);
 	hosts[RELAY].certificate = CERTIFICATE_INVALID;
 	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_WITHDRAW);
-	cluster_wait(MAX_AGE_S);
+	cluster_wait(MAX_AGE_S / 2);
+	cluster_reboot(LUZ);
+	cluster_run(60);
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_WITHDRAW);
+	cluster_wait(MAX_AGE_S / 2);
 	expect(FINDING_NONE, STS_STEP_UNUSED);
 }
 
 #define STS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
 UNIT_MAIN(STS_TEST(dead_old_server_does_not_satisfy_the_policy),
-        STS_TEST(deleting_the_record_does_not_end_a_cached_policy),
+        STS_TEST(cached_policy_outlasts_its_record_and_a_restart),
         STS_TEST(check_waits_for_a_newly_announced_policy), STS_TEST(stale_policy_alerts_only_if_enforced),
         STS_TEST(omitted_backup_is_harmless_while_the_primary_works),
         STS_TEST(old_backup_does_not_excuse_an_omitted_primary), STS_TEST(wildcard_permits_a_host),
