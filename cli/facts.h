@@ -4,16 +4,14 @@
  *
  * The checks in cli/scripts/doctor.d/ collect them without duplicating meshd's checks. Like any finding, each
  * fact has a row in proto/health/findings.def, which also lists the meshd findings that it explains.
- * The instructions for MTA-STS are facts too, although they come from meshd's audit (render/mta_sts.h).
  */
 #pragma once
 
 #include "cli/cli.h"
 
 enum facts_depth {
-	FACTS_QUICK,         /* fast local checks only */
-	FACTS_ALL,           /* plus slower checks: setup dry runs, SPF and MTA-STS */
-	FACTS_OFFER_MTA_STS, /* plus MTA-STS instructions for domains without a policy */
+	FACTS_QUICK, /* fast local checks only */
+	FACTS_ALL,   /* plus slower checks: setup dry runs, SPF and MTA-STS */
 };
 
 /* Tests whether `fact` reports that a check could not be run. */

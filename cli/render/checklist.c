@@ -50,21 +50,6 @@ bool checklist_is_open(const json_t *view)
 	return !is_at(view, "");
 }
 
-/* Returns true if `fact` says how to take a step, for any of the domains that are being set up. */
-static bool explains_step(const json_t *view, const json_t *fact)
-{
-	const json_t *domains = json_object_get(view, "domains");
-
-	for (size_t i = 0; i < json_array_size(domains); i++) {
-		const json_t *domain = json_array_get(domains, i);
-
-		if (field_equals(domain, "state", "broken") &&
-		        fact == finding_cause(view, field_object(domain, "diagnosis")))
-			return true;
-	}
-	return fact == finding_cause(view, field_object(view, "cause"));
-}
-
 static bool has_other_problem(const json_t *view, const char *list_name)
 {
 	const json_t *list = json_object_get(view, list_name), *cause = field_object(view, "cause");
@@ -73,7 +58,7 @@ static bool has_other_problem(const json_t *view, const char *list_name)
 		const json_t *finding = json_array_get(list, i);
 
 		if (field_flag(finding, "needs_action") && !json_equal(finding, cause) &&
-		        !explains_step(view, finding))
+		        finding != finding_cause(view, cause))
 			return true;
 	}
 	return false;

@@ -108,54 +108,6 @@ const struct message_template fact_templates[] = {
                 .remedy = dns_remedy,
         },
         {
-                .code = "mta_sts_step",
-                .headline = N_("MTA-STS for {domain} is not fully set up"),
-                .text = N_("The MTA-STS policy for {domain} is out of date. It should list exactly those "
-                           "relays that have a valid certificate."),
-                .remedy = "{steps}",
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "mx",
-                .text = N_("The MTA-STS policy for {domain} is correct, but the MX records do not match it "
-                           "yet."),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "certificate",
-                .text = N_("MTA-STS requires a valid CA certificate on each MX host for {domain}."),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "no_certificate",
-                .text = N_("{domain} has an MTA-STS policy, but none of your relays has a valid certificate. "
-                           "Senders that enforce the policy, such as Gmail, cannot use them. Keep your old "
-                           "MX record."),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "unreadable",
-                .text = N_("{domain} announces an MTA-STS policy that cannot be read. Senders may still "
-                           "enforce a cached copy."),
-                .quote = N_("The response begins:"),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "withdraw",
-                .text = N_("The MTA-STS record for {domain} is gone, but senders still enforce their cached "
-                           "copy of the policy."),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "offer",
-                .text = N_("{domain} has no MTA-STS policy. Follow these steps to add one."),
-        },
-        {
-                .code = "mta_sts_step",
-                .detail = "too_few_certificates",
-                .text = N_("MTA-STS for {domain} needs two relays with a valid certificate."),
-        },
-        {
                 .code = "exit_without_dane",
                 .headline = N_("this exit cannot use DANE"),
                 .text = N_("The resolver {address} does not validate DNSSEC, so this exit delivers mail "

@@ -6,10 +6,8 @@
 #include <time.h>
 
 #include "cli/i18n.h"
-#include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
-#include "proto/util/assert.h"
 
 static const char get_certificate[] =
         N_("Get a certificate for a host name that points to one of your relays, for example with certbot. "
@@ -24,8 +22,7 @@ static const char get_pool_certificates[] = N_("On each of your relays, run:\n"
 static const struct step {
 	const char *name;
 	const char *text;
-	const char *pool_text; /* replaces `text` if there is a pool; or NULL */
-	bool is_not_run;       /* `text` explains why there is no result */
+	bool is_not_run; /* `text` explains why there is no result */
 } steps[] = {
         {"no_lookup", N_("MTA-STS for {domain} was not checked because a DNS lookup failed."),
                 .is_not_run = true},
@@ -45,8 +42,10 @@ static const struct step {
                 .text = N_("Get or renew a certificate that includes {host}. If a relay answers for that "
                            "name, it needs one certificate with all of its names. On that relay, run:\n"
                            "  {remote}meshctl config set certificate KEY_FILE CHAIN_FILE")},
-        {"no_certificate", get_certificate, .pool_text = get_pool_certificates},
-        {"too_few_certificates", get_certificate, .pool_text = get_pool_certificates},
+        {"no_certificate", .text = N_("Keep your old MX record, because none of your relays has a valid "
+                                      "certificate.\n{get_certificate}")},
+        {"too_few_certificates", .text = N_("MTA-STS for {domain} needs two relays with a valid "
+                                            "certificate.\n{get_certificate}")},
         {"offer", .text = N_("Serve this policy, without the indentation, at "
                              "https://mta-sts.{domain}/.well-known/mta-sts.txt:\n"
                              "  {policy}\n"
@@ -63,10 +62,13 @@ static const struct step {
                               "  {record}\n"
                               "To see the next step, run:\n"
                               "  meshctl doctor")},
-        {"withdraw", .text = N_("Set \"mode: none\" in the policy, and publish this record until its max_age "
-                                "has passed:\n"
-                                "  {record}")},
-        {"mx", .text = dns_remedy},
+        {"withdraw",
+                .text = N_(
+                        "The TXT record is gone, but senders still enforce their cached policy. Set \"mode: "
+                        "none\" in the policy, and publish this record until its max_age has passed:\n"
+                        "  {record}")},
+        {"mx", .text = N_("The policy is correct. To see the MX records that it needs, run:\n"
+                          "  meshctl dns")},
 };
 
 /* Returns the text of a policy, with every line but the first indented. */
@@ -99,34 +101,87 @@ static json_t *txt_record_new(const char *domain)
 	return json_sprintf("_mta-sts.%s. TXT \"v=STSv1; id=%s\"", domain, id);
 }
 
-static json_t *fact_new(const struct step *step, const json_t *plan, const char *domain, bool has_pool)
+/* Returns NULL if there is nothing to do for `domain`. */
+static const struct step *step_of(const json_t *domain)
 {
-	json_t *values = json_pack("{s:s, s:s, s:o, s:o}", "domain", domain, "host", field_word(plan, "host"),
-	        "policy", policy_text_new(field_object(plan, "policy")), "record", txt_record_new(domain));
-	char *text =
-	        fill_template(has_pool && step->pool_text != NULL ? step->pool_text : step->text, values);
-	json_t *fact;
-
-	if (step->is_not_run)
-		fact = json_pack("{s:s, s:s}", "code", "check_not_run", "test", text);
-	else
-		fact = json_pack("{s:s, s:s, s:s, s:s, s:s*}", "code", "mta_sts_step", "detail", step->name,
-		        "domain", domain, "steps", text, "reason",
-		        json_string_value(json_object_get(plan, "reason")));
-	MEMORY(fact != NULL);
-	free(text);
-	json_decref(values);
-	return fact;
-}
-
-json_t *mta_sts_fact_new(const json_t *status, const json_t *domain)
-{
-	const json_t *plan = field_object(domain, "mta_sts");
-
 	for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
-		if (field_equals(plan, "step", steps[i].name))
-			return fact_new(&steps[i], plan, field_word(domain, "domain"),
-			        !field_equals(status, "pool", ""));
+		if (field_equals(field_object(domain, "mta_sts"), "step", steps[i].name))
+			return &steps[i];
 	}
 	return NULL;
+}
+
+static json_t *step_text_new(const struct step *step, const json_t *status, const json_t *domain)
+{
+	const json_t *plan = field_object(domain, "mta_sts");
+	const char *name = field_word(domain, "domain");
+	json_t *values = json_pack("{s:s, s:s, s:o, s:o, s:s}", "domain", name, "host",
+	        field_word(plan, "host"), "policy", policy_text_new(field_object(plan, "policy")), "record",
+	        txt_record_new(name), "get_certificate",
+	        _(field_equals(status, "pool", "") ? get_certificate : get_pool_certificates));
+	char *text = fill_template(step->text, values);
+	json_t *string = json_string(text);
+
+	free(text);
+	json_decref(values);
+	return string;
+}
+
+json_t *mta_sts_remedy_new(const json_t *status, const char *domain)
+{
+	const json_t *entry = find_by_field(json_object_get(status, "domains"), "domain", domain);
+	const struct step *step = step_of(entry);
+
+	if (step != NULL && !step->is_not_run)
+		return step_text_new(step, status, entry);
+	return json_string(_("To check the policy and see what to change, run:\n"
+	                     "  meshctl doctor"));
+}
+
+bool mta_sts_is_used(const json_t *status)
+{
+	const json_t *domains = json_object_get(status, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		if (field_object(json_array_get(domains, i), "mta_sts") != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if `status` has a problem whose remedy is the step for `domain`. */
+static bool has_problem(const json_t *status, const json_t *domain)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
+		if (field_equals(warning, "domain", field_text(domain, "domain")) &&
+		        (field_equals(warning, "code", "mx_sts_uncovered") ||
+		                field_equals(warning, "code", "mx_sts_former_relay")))
+			return true;
+	}
+	return field_equals(field_object(domain, "diagnosis"), "code", "mx_sts_policy");
+}
+
+void mta_sts_add_facts(json_t *facts, const json_t *status, bool wants_offer)
+{
+	const json_t *domain;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "domains"), i, domain) {
+		const json_t *plan = field_object(domain, "mta_sts");
+		const struct step *step = step_of(domain);
+
+		if (step == NULL || (field_flag(plan, "is_offer") && !wants_offer))
+			continue;
+		if (step->is_not_run)
+			json_array_append_new(facts, json_pack("{s:s, s:o}", "code", "check_not_run", "test",
+			                                     step_text_new(step, status, domain)));
+		else if (!has_problem(status, domain))
+			json_array_append_new(
+			        facts, json_pack("{s:s, s:s, s:s, s:O*}", "code", "mx_sts_policy", "detail",
+			                       "unfinished", "domain", field_word(domain, "domain"), "reason",
+			                       json_object_get(plan, "reason")));
+	}
 }

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Turns a domain's "mta_sts" object from meshd (proto/health/mta_sts.h) into instructions. Everything is
- * sanitized, since the text of a fact is trusted.
+ * sanitized, since operators paste it.
  */
 #pragma once
 
 #include <jansson.h>
+#include <stdbool.h>
 
-/*
- * Returns a new mta_sts_step or check_not_run fact for `domain`, an entry in the "domains" of `status`.
- * Returns NULL if there is nothing to do.
- */
-json_t *mta_sts_fact_new(const json_t *status, const json_t *domain);
+/* Returns true if any domain in `status` has an MTA-STS policy, or might have one. */
+bool mta_sts_is_used(const json_t *status);
+
+/* Returns a new string with the next step for `domain`, which is the remedy for all mx_sts_* findings. */
+json_t *mta_sts_remedy_new(const json_t *status, const char *domain);
+
+/* Adds the steps that no problem in `status` shows, and the checks that could not run, for `doctor`. */
+void mta_sts_add_facts(json_t *facts, const json_t *status, bool wants_offer);

@@ -466,6 +466,18 @@ def test_doctor_reports_inconclusive_mta_sts_checks_and_sanitizes_the_policy(ser
     assert "STSv1" not in doctor(step="offer", is_offer=True, policy=policy)
 
 
+@pytest.mark.parametrize("code", ["mx_sts_uncovered", "mx_sts_former_relay", "mx_sts_unreadable"])
+def test_mta_sts_step_is_shown_once_and_for_its_own_domain(server, render, code):
+    status = load("status")
+    domain = status["domains"][0]
+    domain["mta_sts"] = {"is_offer": False, "step": "withdraw"}
+    set_facts(server)
+    for name, in_status in ((domain["domain"], 1), ("other.example", 0)):
+        status["warnings"] = [{"code": code, "domain": name, "needs_action": code != "mx_sts_unreadable"}]
+        assert render("status", status).count("v=STSv1") == in_status
+        assert render("doctor", status).count("v=STSv1") == 1
+
+
 def remedy_of(render, code, *options, finding=(), language="en", **status):
     example = next(
         each

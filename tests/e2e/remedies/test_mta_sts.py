@@ -58,16 +58,16 @@ def host_name(community, name):
     return f"{name}-{community.mx(name)[:8]}.{POOL}"
 
 
-def wait_for_doctor(community, name, code):
-    """Returns the doctor's finding with this id, once it is the only one about MTA-STS or certificates."""
+def wait_for_doctor(community, name, step):
+    """Returns the doctor's only finding about MTA-STS or certificates, once this step is next."""
 
     def find():
-        findings = doctor_findings(community, name, [f"doctor:{code}"])
-        found = [each for each in findings if re.search("_sts|cert", each.code)]
-        assert [each.code for each in found] == ([f"doctor:{code}"] if code else []), found
+        found = [each for each in doctor_findings(community, name) if re.search("_sts|cert", each.code)]
+        assert len(found) == (1 if step else 0), found
+        assert not step or community.status(name)["domains"][0]["mta_sts"]["step"] == step
         return found or [None]
 
-    return wait_until(f"{name}'s doctor finds {code}", find, interval=3)[0]
+    return wait_until(f"{name}'s doctor finds {step}", find, interval=3)[0]
 
 
 def follow(community, remedy):
@@ -121,18 +121,18 @@ def test_no_mx_is_printed_while_the_pool_has_no_ds(community):
     community["luz"].sh("meshctl check")
 
 
-@pytest.mark.remedy("mx_sts_policy", "doctor:mta_sts_step/unreadable")
+@pytest.mark.remedy("mx_sts_policy")
 def test_no_mx_is_suggested_while_policy_is_unreadable(community):
     community.wait_for_finding("luz", "mx_sts_policy")
-    url = wait_for_doctor(community, "luz", "mta_sts_step/unreadable").extract(r"Serve the policy at (\S+)\.")
+    url = wait_for_doctor(community, "luz", "unreadable").extract(r"Serve the policy at (\S+)\.")
     assert url.endswith(POLICY.removeprefix("/etc/sts"))
     assert_no_mx_is_offered(community)
     community["luz"].write(POLICY, f"version: STSv1\r\nmode: enforce\r\nmx: mail.{LUZ}\r\nmax_age: 86400\r\n")
 
 
-@pytest.mark.remedy("doctor:mta_sts_step/no_certificate", "renewal_overdue")
+@pytest.mark.remedy("renewal_overdue")
 def test_the_relays_get_certificates_for_their_mx_keys(community):
-    command = wait_for_doctor(community, "luz", "mta_sts_step/no_certificate").command
+    command = wait_for_doctor(community, "luz", "no_certificate").command
     assert_no_mx_is_offered(community)
     keys = {name: community[name].sh(f"openssl pkey -in {ETC}/mx.pem") for name in ("ana", "paz")}
     for name in keys:
@@ -148,9 +148,9 @@ def test_the_relays_get_certificates_for_their_mx_keys(community):
         )
 
 
-@pytest.mark.remedy("doctor:mta_sts_step/policy")
+@pytest.mark.remedy("mx_sts_policy")
 def test_policy_is_updated_before_mx(community):
-    policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
+    policy = wait_for_doctor(community, "luz", "policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
     assert re.findall(r"^  mx: (.*)", policy, re.M) == expected and " MX " not in policy
     follow(community, policy)
@@ -189,18 +189,18 @@ def test_stale_policy_alerts_but_testing_and_oversized_ones_do_not(community):
     deliver_verified(community, "ana")
 
 
-@pytest.mark.remedy("mx_sts_uncovered", "doctor:mta_sts_step/mx")
+@pytest.mark.remedy("mx_sts_uncovered")
 def test_reports_pool_mx_not_covered_by_policy(community):
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
     community["luz"].sh("meshctl check")
     community.wait_for_finding("luz", "mx_sts_uncovered")
-    follow(community, wait_for_doctor(community, "luz", "mta_sts_step/mx").remedy)
+    follow(community, wait_for_doctor(community, "luz", "mx").remedy)
     community["luz"].sh("meshctl check")
     community.wait_until_mail_arrives("luz")
     assert "preferred_mx" not in community.status("luz")["domains"][0]
 
 
-@pytest.mark.remedy("doctor:mta_sts_step/offer")
+@pytest.mark.remedy("doctor:mx_sts_policy/unfinished")
 def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     """With outbound port 25 blocked, `meshctl doctor` fetches the certificates over the VPN."""
     luz = community["luz"]
@@ -209,7 +209,7 @@ def test_a_domain_without_a_policy_is_offered_one_on_request(community):
     )
     set_records(community, "MX", f"@ MX 10 {community.mx('luz')}.")
     set_records(community, "TXT")
-    remedy = wait_for_doctor(community, "luz", "mta_sts_step/withdraw").remedy
+    remedy = wait_for_doctor(community, "luz", "withdraw").remedy
     luz.write(POLICY, luz.read(POLICY).replace("enforce", "none"))
     follow(community, remedy)
     wait_for_doctor(community, "luz", None)
@@ -257,7 +257,7 @@ def test_renews_certificate_and_never_serves_expired_one(community):
 def test_lost_certificate_alerts(community):
     community.run("paz", "meshctl undo certificate")
     wait_until("luz is alerted", lambda: alert_causes(community) == ["mx_sts_uncovered"])
-    policy = wait_for_doctor(community, "luz", "mta_sts_step/policy").remedy
+    policy = wait_for_doctor(community, "luz", "policy").remedy
     assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
 
 
