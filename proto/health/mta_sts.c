@@ -32,8 +32,7 @@ static bool has_invalid_certificate(const struct audited_domain *entry, const ch
 }
 
 /* Returns an MX host that the policy permits and that is one of our relays with this result, or NULL. */
-static const char *find_listed_relay(
-        const struct audited_domain *entry, const struct sts_policy *policy, enum certificate_check result)
+static const char *find_listed_relay(const struct audited_domain *entry, enum certificate_check result)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
 
@@ -41,7 +40,7 @@ static const char *find_listed_relay(
 		const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, zone->records[i].host);
 
 		if (host != NULL && host->relay.length > 0 && host->certificate == result &&
-		        !mx_tls_policy_omits(policy, host->name))
+		        !mx_tls_policy_omits(&entry->history.policy, host->name))
 			return host->name;
 	}
 	return NULL;
@@ -63,8 +62,8 @@ static bool is_abandoned(const struct health_inputs *inputs, const struct audite
  * Returns a primary MX host if senders reject all of them, or else NULL. Senders always skip our own name, so
  * it counts only if it is alone. A domain that does not use that name yet is not ours to judge.
  */
-static const char *find_rejected_primary(const struct context *ctx, const struct health_inputs *inputs,
-        const struct audited_domain *entry, const struct sts_policy *policy)
+static const char *find_rejected_primary(
+        const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
 	const struct audited_server *zone = published_records(&entry->audit);
 	int primary = -1; /* an index into the records */
@@ -77,7 +76,7 @@ static const char *find_rejected_primary(const struct context *ctx, const struct
 			own_name = record->host;
 		} else if (!is_abandoned(inputs, entry, record) &&
 		           (primary < 0 || record->preference == zone->records[primary].preference)) {
-			if (!mx_tls_policy_omits(policy, record->host) &&
+			if (!mx_tls_policy_omits(&entry->history.policy, record->host) &&
 			        !has_invalid_certificate(entry, record->host))
 				return NULL;
 			primary = (int)i;
@@ -115,13 +114,13 @@ struct problems {
 static struct problems find_problems(
         const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
-	const struct sts_policy *policy = &domain_history_get(inputs->histories, entry->domain)->policy;
+	const struct sts_policy *policy = &entry->history.policy;
 	struct problems found = {.is_enforced = policy->mode == STS_MODE_ENFORCE,
-	        .rejected = find_listed_relay(entry, policy, CERTIFICATE_INVALID)};
+	        .rejected = find_listed_relay(entry, CERTIFICATE_INVALID)};
 
 	/* A backup MX counts only if it is our relay, since we cannot tell whether senders reach others. */
-	if (found.rejected == NULL && find_listed_relay(entry, policy, CERTIFICATE_VALID) == NULL)
-		found.rejected = find_rejected_primary(ctx, inputs, entry, policy);
+	if (found.rejected == NULL && find_listed_relay(entry, CERTIFICATE_VALID) == NULL)
+		found.rejected = find_rejected_primary(ctx, inputs, entry);
 	for (unsigned i = 0; i < policy->count && found.former == NULL; i++) {
 		if (is_former_relay(ctx, inputs, policy->patterns[i].text))
 			found.former = policy->patterns[i].text;
@@ -299,8 +298,7 @@ static enum sts_step step_with_policy(struct planner *planner)
 static enum sts_step next_step(struct planner *planner)
 {
 	const struct mx_status *mx = mx_monitor_get(planner->inputs->mx_monitor, planner->check->domain);
-	enum sts_scope scope = domain_auditor_sts_scope(
-	        planner->inputs->auditor, planner->ctx, planner->inputs->histories, mx);
+	enum sts_scope scope = domain_auditor_sts_scope(planner->inputs->auditor, planner->ctx, mx);
 	bool is_harmful = planner->problems.rejected != NULL || planner->problems.former != NULL;
 	const struct tls_audit *tls = &planner->entry->audit.tls;
 

@@ -18,7 +18,7 @@ static struct known_host entry_for(const struct known_hosts *known, const char *
 	return host;
 }
 
-struct finding mx_history_update(struct domain_histories *histories, struct context *ctx,
+struct finding mx_history_update(struct domain_history *history, struct context *ctx,
         const struct health_inputs *inputs, const char *domain)
 {
 	const struct mx_record *ours = domain_find_our_record(ctx, inputs, domain);
@@ -28,7 +28,7 @@ struct finding mx_history_update(struct domain_histories *histories, struct cont
 		return finding;
 	const struct domain_audit *audit = &domain_auditor_get(inputs->auditor, domain)->audit;
 	int64_t now_s = max_ms(ctx->now.wall_ms / 1000, 1), newest_s = max_ms(now_s - MX_HOST_NEW_S, 0);
-	const struct known_hosts *known = &domain_history_get(histories, domain)->mx;
+	struct domain_history latest = *history;
 	struct known_hosts current = {.is_saved = true};
 
 	for (unsigned i = 0; i < audit->host_count && current.count < AUDIT_HOSTS_MAX; i++) {
@@ -36,7 +36,7 @@ struct finding mx_history_update(struct domain_histories *histories, struct cont
 
 		if (host->preference > ours->preference)
 			continue;
-		struct known_host entry = entry_for(known, host->name, now_s);
+		struct known_host entry = entry_for(&history->mx, host->name, now_s);
 
 		current.hosts[current.count++] = entry;
 		if (entry.added_s > newest_s &&
@@ -48,6 +48,7 @@ struct finding mx_history_update(struct domain_histories *histories, struct cont
 			finding_set_name(finding.domain, domain);
 		}
 	}
-	domain_history_set_mx(histories, ctx, domain, &current);
+	latest.mx = current;
+	domain_history_update(history, ctx, &latest);
 	return finding;
 }

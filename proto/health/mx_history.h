@@ -19,5 +19,5 @@ enum { MX_HOST_NEW_S = 7 * 86400 }; /* how long a host counts as new */
  * Saves the hosts from the latest audit of `domain`, provided that its MX points to us. Returns
  * FINDING_MX_HOST_ADDED for the newest host that may be taking our mail, or FINDING_NONE.
  */
-struct finding mx_history_update(struct domain_histories *histories, struct context *ctx,
+struct finding mx_history_update(struct domain_history *history, struct context *ctx,
         const struct health_inputs *inputs, const char *domain);

@@ -24,7 +24,7 @@ static int setup(void **state)
 	settings.domain_count = 1;
 	node_init(&ctx, &members, &luz, &settings);
 	tasks_trigger(&ctx, ON_RELOAD);
-	domain_auditor_run(&auditor, &ctx, &(struct mx_monitor){.count = 0});
+	domain_auditor_apply_settings(&auditor, &ctx);
 	return 0;
 }
 
