@@ -24,7 +24,7 @@ bool fact_is_not_run(const json_t *fact)
 	return field_equals(fact, "code", finding_type(FINDING_CHECK_NOT_RUN)->name);
 }
 
-json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_depth depth, bool reports_errors)
+json_t *facts_gather(const struct cli *cli, const json_t *status, bool is_doctor)
 {
 	char *input = json_dumps(status != NULL ? status : json_null(), JSON_COMPACT | JSON_ENCODE_ANY);
 	struct config config;
@@ -33,14 +33,14 @@ json_t *facts_gather(const struct cli *cli, const json_t *status, enum facts_dep
 
 	MEMORY(input != NULL);
 	if (config_load(cli->paths.etc, &config, &error) == RESULT_OK)
-		facts = script_query(cli, &config, "doctor.sh", depth == FACTS_QUICK ? "quick" : "all", input,
-		        reports_errors);
-	else if (reports_errors)
+		facts = script_query(
+		        cli, &config, "doctor.sh", is_doctor ? "all" : "quick", input, is_doctor);
+	else if (is_doctor)
 		fail_config(cli, &error);
-	if (facts == NULL && !reports_errors)
+	if (facts == NULL && !is_doctor)
 		facts = json_pack("[{s:s, s:s}]", "code", "check_not_run", "test",
 		        _("The local checks did not run; \"meshctl doctor\" shows why."));
-	if (facts != NULL && depth == FACTS_ALL)
+	if (facts != NULL && is_doctor)
 		mta_sts_add_facts(facts, status, cli_option(cli, "--mta-sts") != NULL);
 	for (size_t i = 0; i < json_array_size(facts); i++)
 		classify(json_array_get(facts, i));

@@ -9,18 +9,12 @@
 
 #include "cli/cli.h"
 
-enum facts_depth {
-	FACTS_QUICK, /* fast local checks only */
-	FACTS_ALL,   /* plus slower checks: setup dry runs, SPF and MTA-STS */
-};
-
 /* Tests whether `fact` reports that a check could not be run. */
 bool fact_is_not_run(const json_t *fact);
 
 /*
  * Runs the checks and returns a new array of findings. `status` is meshd's `status` response, or NULL if
- * unavailable. If the checks cannot run at all, returns a single check_not_run finding or, with
- * `reports_errors`, prints the error and returns NULL.
+ * unavailable. `is_doctor` adds the slower checks: setup dry runs, SPF and MTA-STS. If the checks cannot run
+ * at all, returns a single check_not_run finding or, with `is_doctor`, prints the error and returns NULL.
  */
-json_t *facts_gather(
-        const struct cli *cli, const json_t *status, enum facts_depth depth, bool reports_errors);
+json_t *facts_gather(const struct cli *cli, const json_t *status, bool is_doctor);

@@ -154,15 +154,6 @@ static bool is_static_mx(const struct audit *audit, const char *name)
 	return key16_parse_label(name, key) && strcmp(key16_text(key).text, audit->request->own_label) == 0;
 }
 
-static bool has_mx_record(const struct audit *audit, const char *name)
-{
-	for (unsigned i = 0; i < audit->domain->host_count; i++) {
-		if (strcmp(audit->domain->hosts[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Our own MX name cannot have a CA's certificate. */
 static bool is_sts_host(const struct audit *audit, const char *name)
 {
@@ -236,9 +227,10 @@ static void test_address(const struct audit *audit, struct tls_host *host, const
 {
 	const struct address *relay = find_relay(audit, address);
 	bool is_ipv4 = address->length == ADDRESS_V4_BYTES;
-	bool needs_certificate = is_ipv4 && is_sts_host(audit, host->name) &&
-	                         (relay != NULL || (host->certificate == CERTIFICATE_UNTESTED &&
-	                                                   has_mx_record(audit, host->name)));
+	bool needs_certificate =
+	        is_ipv4 && is_sts_host(audit, host->name) &&
+	        (relay != NULL || (host->certificate == CERTIFICATE_UNTESTED &&
+	                                  audit_find_host(audit->domain, host->name) != NULL));
 	enum dane_check result = DANE_CHECK_NOT_RUN;
 	struct reason reason = NO_REASON;
 	struct smtp_session session;

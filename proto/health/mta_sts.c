@@ -13,17 +13,6 @@ enum {
 
 /* --- What senders that enforce the policy encounter --- */
 
-static const struct audited_server *published_records(const struct domain_audit *audit)
-{
-	static const struct audited_server none;
-
-	for (unsigned i = 0; i < audit->server_count; i++) {
-		if (audit->servers[i].has_answered)
-			return &audit->servers[i];
-	}
-	return &none;
-}
-
 static bool has_invalid_certificate(const struct audited_domain *entry, const char *name)
 {
 	const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, name);
@@ -34,7 +23,7 @@ static bool has_invalid_certificate(const struct audited_domain *entry, const ch
 /* Returns an MX host that the policy permits and that is one of our relays with this result, or NULL. */
 static const char *find_listed_relay(const struct audited_domain *entry, enum certificate_check result)
 {
-	const struct audited_server *zone = published_records(&entry->audit);
+	const struct audited_server *zone = audit_first_answer(&entry->audit);
 
 	for (unsigned i = 0; i < zone->record_count; i++) {
 		const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, zone->records[i].host);
@@ -65,7 +54,7 @@ static bool is_abandoned(const struct health_inputs *inputs, const struct audite
 static const char *find_rejected_primary(
         const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
-	const struct audited_server *zone = published_records(&entry->audit);
+	const struct audited_server *zone = audit_first_answer(&entry->audit);
 	int primary = -1; /* an index into the records */
 	const char *own_name = NULL;
 
@@ -106,7 +95,6 @@ static bool is_former_relay(
 
 /* What is wrong with the policy that senders have. The names are NULL if nothing is. */
 struct problems {
-	bool is_enforced;
 	const char *rejected; /* an MX host that the domain depends on, but that fails the policy */
 	const char *former;   /* a pattern that covers a former relay */
 };
@@ -115,8 +103,7 @@ static struct problems find_problems(
         const struct context *ctx, const struct health_inputs *inputs, const struct audited_domain *entry)
 {
 	const struct sts_policy *policy = &entry->history.policy;
-	struct problems found = {.is_enforced = policy->mode == STS_MODE_ENFORCE,
-	        .rejected = find_listed_relay(entry, CERTIFICATE_INVALID)};
+	struct problems found = {.rejected = find_listed_relay(entry, CERTIFICATE_INVALID)};
 
 	/* A backup MX counts only if it is our relay, since we cannot tell whether senders reach others. */
 	if (found.rejected == NULL && find_listed_relay(entry, CERTIFICATE_VALID) == NULL)
@@ -130,31 +117,24 @@ static struct problems find_problems(
 
 /* --- Warnings --- */
 
-static struct finding *warn(
-        struct warning_scan *scan, enum finding_code code, const char *domain, const char *host)
+static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry)
 {
-	struct finding *finding = warning_add(scan, code, NULL, NULL);
+	const struct problems found = find_problems(scan->ctx, scan->inputs, entry);
 
-	finding_set_name(finding->domain, domain);
-	finding_set_name(finding->host, host);
-	return finding;
-}
+	if (found.rejected != NULL) {
+		struct finding *finding =
+		        warn_of_host(scan, FINDING_MX_STS_UNCOVERED, entry->domain, found.rejected);
 
-static void check_enforced_policy(struct warning_scan *scan, const struct audited_domain *entry,
-        const char *rejected, const char *former)
-{
-	if (rejected != NULL) {
-		struct finding *finding = warn(scan, FINDING_MX_STS_UNCOVERED, entry->domain, rejected);
-
-		if (key16_is_label_of(scan->ctx->key, rejected))
+		if (key16_is_label_of(scan->ctx->key, found.rejected))
 			finding->detail = "only_mx";
-		else if (has_invalid_certificate(entry, rejected))
+		else if (has_invalid_certificate(entry, found.rejected))
 			finding->detail = "certificate";
 	}
-	if (former != NULL && former[0] == '*')
-		warn(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, former + 2)->detail = "wildcard";
-	else if (former != NULL)
-		warn(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, former);
+	if (found.former != NULL && found.former[0] == '*')
+		warn_of_host(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, found.former + 2)->detail =
+		        "wildcard";
+	else if (found.former != NULL)
+		warn_of_host(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, found.former);
 }
 
 void mta_sts_warnings_add(struct warning_scan *scan)
@@ -162,14 +142,14 @@ void mta_sts_warnings_add(struct warning_scan *scan)
 	for (unsigned i = 0; i < scan->inputs->auditor->count; i++) {
 		const struct audited_domain *entry = &scan->inputs->auditor->list[i];
 		const struct tls_audit *tls = &entry->audit.tls;
-		const struct problems found = find_problems(scan->ctx, scan->inputs, entry);
 
-		if (found.is_enforced)
-			check_enforced_policy(scan, entry, found.rejected, found.former);
+		if (entry->history.policy.mode == STS_MODE_ENFORCE)
+			check_enforced_policy(scan, entry);
 		if (tls->lacks_curl)
-			warn(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->detail = "no_curl";
+			warn_of_host(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->detail = "no_curl";
 		else if (tls->sts_scope == STS_SCOPE_POLICY && tls->sts_mode == STS_MODE_UNKNOWN)
-			warn(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->reason = tls->sts_reason;
+			warn_of_host(scan, FINDING_MX_STS_UNREADABLE, entry->domain, "")->reason =
+			        tls->sts_reason;
 	}
 }
 

@@ -31,6 +31,16 @@ struct finding *warning_add(
 	return warning_put(scan, finding_make(code, member, reason));
 }
 
+struct finding *warn_of_host(
+        struct warning_scan *scan, enum finding_code code, const char *domain, const char *host)
+{
+	struct finding *finding = warning_add(scan, code, NULL, NULL);
+
+	finding_set_name(finding->domain, domain);
+	finding_set_name(finding->host, host);
+	return finding;
+}
+
 bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64_t duration_ms)
 {
 	return since_ms != 0 && scan->ctx->now.mono_ms > since_ms + duration_ms;

@@ -39,6 +39,10 @@ struct finding *warning_put(struct warning_scan *scan, struct finding finding);
 struct finding *warning_add(struct warning_scan *scan, enum finding_code code, const uint8_t *member,
         const struct reason *reason);
 
+/* Like warning_put(), for a warning about `host` of a local domain. */
+struct finding *warn_of_host(
+        struct warning_scan *scan, enum finding_code code, const char *domain, const char *host);
+
 /* Returns true if `since_ms` (monotonic) is nonzero and more than `duration_ms` ago. */
 bool scan_is_older_than(const struct warning_scan *scan, int64_t since_ms, int64_t duration_ms);
 
