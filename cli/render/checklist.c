@@ -184,7 +184,7 @@ static void print_dns_steps(FILE *out, const json_t *view)
 		          "keep, run:\n"
 		          "  meshctl dns"));
 	}
-	if (find_by_field(json_object_get(view, "dns_records"), "note", "mx_replaced") != NULL) {
+	if (find_by_field(json_object_get(view, "dns_records"), "note", dns_note(NOTE_MX_REPLACED)) != NULL) {
 		fputc('\n', out);
 		print_wrapped(out, 0,
 		        _("Still missing: replacing \"mx\" in your SPF record, because it lets all your "

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cli/render/text.h"
+#include "proto/health/dns_state.h"
 
 /* Returns the record's name relative to its zone, or "@". The caller frees it. */
 char *dns_name_new(const json_t *record);

@@ -105,7 +105,7 @@ static void print_step(FILE *out, const json_t *pool, const json_t *records)
 		const json_t *record = json_array_get(records, i);
 
 		if (field_equals(record, "name", name) && field_equals(record, "type", "DS") &&
-		        (dns_needs_action(record) || field_equals(record, "note", "all_ds"))) {
+		        (dns_needs_action(record) || field_equals(record, "note", dns_note(NOTE_ALL_DS)))) {
 			char *line = dns_line_new(record);
 
 			fprintf(out, "  %s ; %s\n", line, publisher_label(record).text);

@@ -16,3 +16,21 @@ enum dns_state {
 	DNS_STATE_OPTIONAL, /* listed only on request */
 	DNS_STATES
 };
+
+/* The notes that code branches on. Any other note only selects a text in cli/render/dns.c. */
+enum dns_note { NOTE_ALL_DS, NOTE_ASK, NOTE_MTA_STS, NOTE_MX_REPLACED, NOTE_TESTING, NOTE_TLSA_VALUE };
+
+/* Returns the keyword that stands for `note` in records and in JSON. */
+static inline const char *dns_note(enum dns_note note)
+{
+	static const char *const keywords[] = {
+	        [NOTE_ALL_DS] = "all_ds",
+	        [NOTE_ASK] = "ask",
+	        [NOTE_MTA_STS] = "mta_sts",
+	        [NOTE_MX_REPLACED] = "mx_replaced",
+	        [NOTE_TESTING] = "testing",
+	        [NOTE_TLSA_VALUE] = "tlsa_value",
+	};
+
+	return keywords[note];
+}

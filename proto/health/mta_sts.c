@@ -237,7 +237,8 @@ static enum sts_step mx_step(const struct planner *planner)
 		return planner->check->diagnosis.code == FINDING_MX_STS_POLICY ? STS_STEP_MX : STS_STEP_DONE;
 	records = mx_plan_make(planner->ctx, planner->inputs, planner->check, false);
 	for (unsigned i = 0; i < records.count; i++) {
-		if (records.steps[i].note != NULL && strcmp(records.steps[i].note, "mta_sts") == 0)
+		if (records.steps[i].note != NULL &&
+		        strcmp(records.steps[i].note, dns_note(NOTE_MTA_STS)) == 0)
 			return STS_STEP_MX;
 	}
 	return STS_STEP_DONE;
