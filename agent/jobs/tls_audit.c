@@ -10,6 +10,7 @@
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/smtp/certificate.h"
 #include "agent/jobs/smtp/client.h"
+#include "proto/health/mx_tls.h"
 #include "store/process.h"
 
 enum {
@@ -284,18 +285,27 @@ static void test_host(const struct audit *audit, struct tls_host *host)
 
 /* --- Relays that the policy could list --- */
 
-static bool resolves_to(struct dns_client client, const char *name, const struct address *address)
+/* Returns true if `host` has a name of ours that points to its relay. */
+static bool is_our_name_for_relay(struct dns_client client, const struct tls_host *host)
 {
-	struct dns_server server = dns_find_host(&client, name);
+	const char *parent = settings_parent_domain(client.settings, host->name);
+	struct dns_zone zone;
+
+	if (!mx_tls_owns_name(host, client.settings) || !dns_find_zone(&client, host->name, &zone))
+		return false;
+	if (parent != NULL && !dns_name_is_within(parent, zone.name) &&
+	        !settings_claims(client.settings, zone.name))
+		return false; /* a delegated subdomain may belong to a friend */
+	struct dns_server server = dns_find_host(&client, host->name);
 
 	for (unsigned i = 0; i < server.address_count; i++) {
-		if (address_compare(&server.addresses[i], address) == 0)
+		if (address_compare(&server.addresses[i], &host->relay) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* Looks for a name that points to `relay` and for which it has a CA's certificate. */
+/* Looks for a name of ours that points to `relay` and for which it has a CA's certificate. */
 static void test_relay(const struct audit *audit, const struct tls_relay *relay, struct tls_host *found)
 {
 	bool is_in_pool = relay->host[0] != '\0';
@@ -308,20 +318,19 @@ static void test_relay(const struct audit *audit, const struct tls_relay *relay,
 		count = certificate_names(session.tls, names, CERTIFICATE_NAMES_MAX);
 	}
 	for (unsigned i = 0; i < count && found->certificate != CERTIFICATE_VALID; i++) {
-		const char *name = names[i].text;
+		struct tls_host host = {.relay = relay->public4, .certificate = CERTIFICATE_VALID};
 
-		if (certificate_is_trusted(session.tls, name) &&
-		        (is_in_pool ? strcmp(name, relay->host) == 0
-		                    : resolves_to(audit->client, name, &relay->public4))) {
-			*found = (struct tls_host){.relay = relay->public4, .certificate = CERTIFICATE_VALID};
-			memcpy(found->name, name, sizeof found->name);
-		}
+		memcpy(host.name, names[i].text, sizeof host.name);
+		if (is_sts_host(audit, host.name) && certificate_is_trusted(session.tls, host.name) &&
+		        (is_in_pool ? strcmp(host.name, relay->host) == 0
+		                    : is_our_name_for_relay(audit->client, &host)))
+			*found = host;
 	}
 	smtp_close(&session);
 }
 
-/* Adds the result of test_relay(), unless the relay already has a usable name. */
-static void add_relay(struct tls_audit *tls, const struct tls_host *relay)
+/* Adds the result of test_relay(), unless the relay already has a usable name of ours. */
+static void add_relay(struct tls_audit *tls, const struct settings *settings, const struct tls_host *relay)
 {
 	struct tls_host *host;
 
@@ -330,6 +339,7 @@ static void add_relay(struct tls_audit *tls, const struct tls_host *relay)
 		return;
 	for (unsigned i = 0; i < tls->host_count; i++) {
 		if (tls->hosts[i].certificate == CERTIFICATE_VALID &&
+		        mx_tls_owns_name(&tls->hosts[i], settings) &&
 		        address_compare(&tls->hosts[i].relay, &relay->relay) == 0)
 			return;
 	}
@@ -386,5 +396,5 @@ void tls_audit_run(struct dns_client client, const char *helo_name, const struct
 		add_sts_mx_hosts(&audit, &found->servers[i]);
 	parallel_for(found->tls.host_count + relay_count, run_test, &audit);
 	for (unsigned i = 0; i < relay_count; i++)
-		add_relay(&found->tls, &audit.relays[i]);
+		add_relay(&found->tls, client.settings, &audit.relays[i]);
 }

@@ -10,8 +10,8 @@
 #include "proto/util/alloc.h"
 
 static const char get_certificate[] =
-        N_("Get a certificate for a host name that points to one of your relays, for example with certbot. "
-           "Then, on that relay, run:\n"
+        N_("Point a host name in your own domain at a relay, and get a certificate for it, for example with "
+           "certbot. Then, on that relay, run:\n"
            "  {remote}meshctl config set certificate KEY_FILE CHAIN_FILE\n"
            "To see the next step, run this here:\n"
            "  meshctl doctor");
@@ -43,7 +43,7 @@ static const struct step {
                            "name, it needs one certificate with all of its names. On that relay, run:\n"
                            "  {remote}meshctl config set certificate KEY_FILE CHAIN_FILE")},
         {"no_certificate", .text = N_("Keep your old MX record, because none of your relays has a valid "
-                                      "certificate.\n{get_certificate}")},
+                                      "certificate for a host name of yours.\n{get_certificate}")},
         {"too_few_certificates", .text = N_("MTA-STS for {domain} needs two relays with a valid "
                                             "certificate.\n{get_certificate}")},
         {"offer", .text = N_("Serve this policy, without the indentation, at "

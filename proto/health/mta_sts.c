@@ -175,7 +175,7 @@ static bool is_wanted_relay(const struct planner *planner, const struct tls_host
 		       (host->relay.length > 0 ||
 		               settings_is_pool_host(planner->ctx->settings, host->name)) &&
 		       !is_former_relay(planner->ctx, planner->inputs, host->name);
-	return mx_tls_is_certified_relay(planner->ctx, planner->inputs, host);
+	return mx_tls_is_certified_relay(planner->ctx, planner->inputs, planner->entry, host);
 }
 
 /* Keeps the operator's own entries, and adds the other MX hosts that senders need. */
@@ -187,6 +187,8 @@ static bool is_wanted_server(const struct planner *planner, const struct tls_hos
 	if (settings_is_pool_host(planner->ctx->settings, host->name) ||
 	        settings_member_name(planner->ctx->settings, host->name, key))
 		return false;
+	if (host->relay.length > 0 && !mx_tls_owns_name(host, planner->ctx->settings))
+		return host->is_in_policy;
 	if (planner->plan.is_offer)
 		return host->certificate == CERTIFICATE_VALID && host->relay.length == 0;
 	return host->is_in_policy || (rejected != NULL && strcmp(host->name, rejected) == 0 &&

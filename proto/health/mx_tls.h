@@ -15,9 +15,18 @@ bool mx_tls_uses_dane(const struct health_inputs *inputs, const char *domain);
 /* Returns true if senders that check DANE reject the host `name` at one of its addresses. */
 bool mx_tls_fails_dane(const struct tls_audit *tls, const char *name);
 
-/* Returns true if `host` is one of our working relays, and has a CA's certificate for that name. */
-bool mx_tls_is_certified_relay(
-        const struct context *ctx, const struct health_inputs *inputs, const struct tls_host *host);
+/*
+ * Returns true if we may propose the name of `host`, because we or the pool control it. Senders try it first,
+ * so a relay with a name of its own choice could keep our mail even after we block it (SPEC 9.9).
+ */
+bool mx_tls_owns_name(const struct tls_host *host, const struct settings *settings);
+
+/*
+ * Returns true if `host` is one of our working relays, and has a CA's certificate for that name. A name that
+ * we would not propose counts only if it is already in both the policy and the MX records.
+ */
+bool mx_tls_is_certified_relay(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_domain *entry, const struct tls_host *host);
 
 enum sts_host {
 	STS_HOST_UNUSABLE,   /* not in the policy, or not a working relay with a valid certificate */

@@ -508,6 +508,30 @@ static void relay_in_the_policy_needs_a_certificate_tlsa_and_consent(void **stat
 	        "missing TLSA, missing TLSA, missing A, missing A, missing MX5, missing MX4, keep MX45");
 }
 
+/* Makes `name` point to ana's relay, with an MX record of this preference. */
+static void list_relay(const char *name, uint16_t preference)
+{
+	set_old_mx(name, MX_HOST_ACCEPTS);
+	cluster.world.mx[0].preference = cluster.world.mx_host.preference = preference;
+	cluster.world.mx_host.addresses[0] = cluster.nodes[ANA].settings.public4;
+	cluster.world.mx_host.address_count = 1;
+}
+
+static void name_that_a_relay_chose_is_kept_but_never_proposed(void **state)
+{
+	(void)state;
+	cluster.world.sts = STS_RECORD_PRESENT;
+	policy_host = (struct tls_host){"mail.ana.test", .is_in_policy = true,
+	        .certificate = CERTIFICATE_VALID, .relay = cluster.nodes[ANA].settings.public4};
+	options.is_moving = true;
+	assert_records("untested A, untested A, later MX5, keep MX10");
+	publish(BOTH, 0);
+	assert_records("keep MX10");
+	list_relay(policy_host.name, 4);
+	cluster_run(2 * NEGATIVE_TTL_S);
+	assert_records("keep MX4");
+}
+
 static void removed_friends_pin_warns_once_its_address_is_gone(void **state)
 {
 	(void)state;
@@ -701,6 +725,7 @@ UNIT_MAIN(RECORDS_TEST(another_server_is_joined_only_after_a_move),
         RECORDS_TEST(implicit_mx_counts_as_another_server_but_null_mx_does_not),
         RECORDS_TEST(move_promotes_a_working_backup_and_keeps_this_server),
         CLUSTER_TEST(unsigned_pool_is_not_promoted_past_a_host_with_dane),
+        RECORDS_TEST(name_that_a_relay_chose_is_kept_but_never_proposed),
         RECORDS_TEST(misspelled_name_is_replaced),
         RECORDS_TEST(server_that_sends_directly_keeps_its_spf_pass),
         RECORDS_TEST(mx_term_is_replaced_within_the_limit_on_void_lookups),

@@ -243,9 +243,54 @@ static void cached_policy_outlasts_its_record_and_a_restart(void **state)
 	expect(FINDING_NONE, STS_STEP_UNUSED);
 }
 
+static void name_that_a_relay_chose_is_neither_added_nor_dropped(void **state)
+{
+	(void)state;
+	finding_set_name(hosts[RELAY].name, "mail.ana.test");
+	set_mx(hosts[RELAY].name, "");
+	cluster.world.mx_host = (struct audited_host){"mail.ana.test", 10, .status = MX_HOST_ACCEPTS};
+	expect(FINDING_NONE, STS_STEP_DONE);
+	hosts[RELAY].is_in_policy = false;
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_NO_CERTIFICATE);
+}
+
+/* Returns the state of the third MX record in a move. */
+static enum dns_state backup_state(void)
+{
+	enum dns_state state;
+	struct dns_records records;
+
+	problem();
+	records = core_view_dns_records(cluster.nodes[LUZ].core, &(struct dns_options){.is_moving = true});
+	state = records.list[records.count - 1].state;
+	dns_records_fini(&records);
+	return state;
+}
+
+static void move_promotes_a_relay_only_under_our_name_and_for_the_policy(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		bool is_ours = i < 2;
+
+		hosts[RELAY].is_in_policy = i % 2 == 0;
+		finding_set_name(hosts[RELAY].name, is_ours ? "vps.luz.test" : "mail.ana.test");
+		set_mx(hosts[SERVER].name, hosts[RELAY].name);
+		cluster.world.mx_host = (struct audited_host){.preference = backup.preference,
+		        .status = MX_HOST_ACCEPTS,
+		        .addresses = {hosts[RELAY].relay},
+		        .address_count = 1};
+		finding_set_name(cluster.world.mx_host.name, hosts[RELAY].name);
+		assert_int_equal(backup_state(),
+		        is_ours && hosts[RELAY].is_in_policy ? DNS_STATE_CHANGE : DNS_STATE_KEEP);
+	}
+}
+
 #define STS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
-UNIT_MAIN(STS_TEST(dead_old_server_does_not_satisfy_the_policy),
+UNIT_MAIN(STS_TEST(name_that_a_relay_chose_is_neither_added_nor_dropped),
+        STS_TEST(move_promotes_a_relay_only_under_our_name_and_for_the_policy),
+        STS_TEST(dead_old_server_does_not_satisfy_the_policy),
         STS_TEST(cached_policy_outlasts_its_record_and_a_restart),
         STS_TEST(check_waits_for_a_newly_announced_policy), STS_TEST(stale_policy_alerts_only_if_enforced),
         STS_TEST(omitted_backup_is_harmless_while_the_primary_works),
