@@ -21,6 +21,15 @@ static const char *const purpose_names[DNS_PURPOSES] = {
         [DNS_FOR_DELEGATION] = "delegation",
 };
 
+static void set_first_relays(json_t *object, const struct core *core, const struct first_relays *relays)
+{
+	if (relays->count == 0 || relays->is_everyone)
+		return;
+	set(object, "first_relays", json_array());
+	for (unsigned i = 0; i < relays->count; i++)
+		append(json_object_get(object, "first_relays"), key_reference(core, relays->keys[i]));
+}
+
 static json_t *record_object(const struct core *core, const struct dns_record *record)
 {
 	json_t *object = json_object();
@@ -42,6 +51,7 @@ static json_t *record_object(const struct core *core, const struct dns_record *r
 		set_reason(object, record->reason);
 	if (record->member != NULL)
 		set(object, "member", key_reference(core, record->member));
+	set_first_relays(object, core, &record->first_relays);
 	return object;
 }
 
@@ -98,5 +108,6 @@ void json_add_mta_sts(json_t *object, const struct core *core, const struct path
 	set_reason(sts, &plan.reason);
 	if (plan.step == STS_STEP_OFFER || plan.step == STS_STEP_POLICY)
 		set(sts, "policy", policy_object(&plan));
+	set_first_relays(sts, core, &plan.first_relays);
 	set(object, "mta_sts", sts);
 }

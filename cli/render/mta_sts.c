@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cli/i18n.h"
+#include "cli/render/outage.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
 
@@ -101,6 +102,18 @@ static json_t *txt_record_new(const char *domain)
 	return json_sprintf("_mta-sts.%s. TXT \"v=STSv1; id=%s\"", domain, id);
 }
 
+json_t *mta_sts_first_relays_new(const json_t *advice)
+{
+	const json_t *relays = json_object_get(advice, "first_relays");
+
+	if (json_array_size(relays) == 0)
+		return NULL;
+	return json_sprintf(
+	        _("All your relayed mail will go through %s, because senders try the relays in your MTA-STS "
+	          "policy first. To spread it, get certificates for your other relays and list them too."),
+	        relay_names(relays).text);
+}
+
 /* Returns NULL if there is nothing to do for `domain`. */
 static const struct step *step_of(const json_t *domain)
 {
@@ -120,8 +133,11 @@ static json_t *step_text_new(const struct step *step, const json_t *status, cons
 	        txt_record_new(name), "get_certificate",
 	        _(field_equals(status, "pool", "") ? get_certificate : get_pool_certificates));
 	char *text = fill_template(step->text, values);
-	json_t *string = json_string(text);
+	json_t *warning = mta_sts_first_relays_new(plan);
+	json_t *string = warning != NULL ? json_sprintf("%s\n%s", json_string_value(warning), text)
+	                                 : json_string(text);
 
+	json_decref(warning);
 	free(text);
 	json_decref(values);
 	return string;

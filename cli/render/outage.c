@@ -14,7 +14,7 @@ struct name_list relay_names(const json_t *relays)
 	for (size_t i = 0; i < count; i++) {
 		const json_t *relay = json_array_get(relays, i);
 		bool has_our_name = field_flag(relay, "is_friend") || field_flag(relay, "is_self");
-		const char *name = has_our_name ? field_text(relay, "name") : _("a former friend");
+		const char *name = has_our_name ? field_word(relay, "name") : _("a former friend");
 		struct name_list earlier = names;
 		size_t length = strlen(names.text);
 

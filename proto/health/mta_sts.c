@@ -3,7 +3,6 @@
 
 #include "proto/health/domain_findings.h"
 #include "proto/health/mx_plan.h"
-#include "proto/health/mx_tls.h"
 #include "proto/util/sorted.h"
 
 enum {
@@ -212,6 +211,7 @@ static void plan_policy(struct planner *planner)
 		if (is_wanted)
 			policy->patterns[policy->count++] = domain_name_of(text_bytes(host->name));
 	}
+	planner->plan.first_relays = mx_tls_first_relays(planner->ctx, planner->inputs, planner->entry, true);
 	sorted_sort(policy->patterns, policy->count, sizeof *policy->patterns, by_name);
 }
 

@@ -10,8 +10,8 @@
  */
 #pragma once
 
+#include "proto/health/mx_tls.h"
 #include "proto/health/path_check.h"
-#include "proto/health/scan.h"
 
 /* What the operator should do next. */
 enum sts_step {
@@ -42,6 +42,7 @@ struct sts_plan {
 	/* The policy to serve, if STS_STEP_OFFER or STS_STEP_POLICY */
 	struct sts_policy policy;
 	uint32_t max_age_s;
+	struct first_relays first_relays;
 };
 
 /* Returns the next step for the domain of `check`. */

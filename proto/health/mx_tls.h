@@ -38,9 +38,16 @@ enum sts_host {
 enum sts_host mx_tls_judge_host(const struct context *ctx, const struct health_inputs *inputs,
         const struct audited_domain *entry, const struct tls_host *host);
 
-/* Returns true if we have read the domain's MTA-STS policy, and it lets senders use one of our relays. */
-bool mx_tls_policy_permits_relays(
-        const struct context *ctx, const struct health_inputs *inputs, const char *domain);
+/* The relays that senders try first, because MTA-STS gives them MX records of their own. */
+struct first_relays {
+	const uint8_t *keys[CARD_SELECTED_MAX]; /* borrowed */
+	unsigned count;
+	bool is_everyone; /* we have no other relays */
+};
+
+/* Returns those relays for the current policy or, with `is_planned`, for one that lists all that it can. */
+struct first_relays mx_tls_first_relays(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_domain *entry, bool is_planned);
 
 /* Returns true if `policy` has no use for the host `name`. */
 bool mx_tls_policy_omits(const struct sts_policy *policy, const char *name);

@@ -153,6 +153,7 @@ def test_policy_is_updated_before_mx(community):
     policy = wait_for_doctor(community, "luz", "policy").remedy
     expected = [host_name(community, "ana"), f"mail.{LUZ}", host_name(community, "paz")]
     assert re.findall(r"^  mx: (.*)", policy, re.M) == expected and " MX " not in policy
+    assert "will go through" not in policy
     follow(community, policy)
     assert dns_table.follow(community, community["luz"])
     assert "MX 10 mail" in community.zones[LUZ]
@@ -259,6 +260,7 @@ def test_lost_certificate_alerts(community):
     wait_until("luz is alerted", lambda: alert_causes(community) == ["mx_sts_uncovered"])
     policy = wait_for_doctor(community, "luz", "policy").remedy
     assert re.findall(r"^  mx: (\w+)-", policy, re.M) == ["ana"]
+    assert "will go through ana, because" in policy
 
 
 @pytest.mark.remedy("mx_host_harmful/former_relay", "mx_sts_former_relay")

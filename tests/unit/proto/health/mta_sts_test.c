@@ -286,9 +286,33 @@ static void move_promotes_a_relay_only_under_our_name_and_for_the_policy(void **
 	}
 }
 
+static void plan_names_the_relays_that_would_get_all_the_mail(void **state)
+{
+	(void)state;
+	hosts[RELAY].is_in_policy = false;
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
+	assert_true(plan().first_relays.count == 1 && !plan().first_relays.is_everyone);
+	assert_memory_equal(plan().first_relays.keys[0], cluster.nodes[ANA].person.key, KEY_SIZE);
+	hosts[OTHER] = relay_host(EVA);
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
+	assert_true(plan().first_relays.is_everyone);
+}
+
+static void only_relay_is_not_singled_out(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].settings.relay = false;
+	cluster_configure(EVA);
+	hosts[RELAY].is_in_policy = false;
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_POLICY);
+	assert_true(plan().first_relays.is_everyone);
+}
+
 #define STS_TEST(test) cmocka_unit_test_setup_teardown(test, setup, cluster_teardown)
 
-UNIT_MAIN(STS_TEST(name_that_a_relay_chose_is_neither_added_nor_dropped),
+UNIT_MAIN(STS_TEST(plan_names_the_relays_that_would_get_all_the_mail),
+        STS_TEST(only_relay_is_not_singled_out),
+        STS_TEST(name_that_a_relay_chose_is_neither_added_nor_dropped),
         STS_TEST(move_promotes_a_relay_only_under_our_name_and_for_the_policy),
         STS_TEST(dead_old_server_does_not_satisfy_the_policy),
         STS_TEST(cached_policy_outlasts_its_record_and_a_restart),
