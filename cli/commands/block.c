@@ -126,6 +126,7 @@ static enum exit_status block(struct edit *edit, const uint8_t key[KEY_SIZE], co
 	        "If that server was stolen or compromised, ask your friends to run:\n"
 	        "  {remote}meshctl block %s\n"),
 	        typed, typed, key_text(key).text);
+	print_mta_sts_removal(edit, typed);
 	if (access(edit->cli->paths.relay_queue, F_OK) != 0 || (friend == NULL && former == NULL))
 		return EXIT_OK;
 	return return_outbound_mail(edit, friend != NULL ? friend : &former->friend);

@@ -12,6 +12,7 @@
 #include "cli/commands/lifecycle.h"
 #include "cli/control_client.h"
 #include "cli/queue_client.h"
+#include "cli/render/mta_sts.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
 #include "proto/wire/canary.h"
@@ -154,6 +155,19 @@ void print_exit_removal(const struct settings *settings, const struct friend *fr
 	}
 }
 
+void print_mta_sts_removal(const struct edit *edit, const char *name)
+{
+	json_t *status = NULL;
+
+	if (edit->config.settings.domain_count > 0 &&
+	        (client_call(edit->cli, "status", 0, NULL, &status) != EXIT_OK || mta_sts_is_used(status)))
+		print(_("If you have an MTA-STS policy that lists %s's relay, delete that host's\n"
+		        "MX record and its line in the policy, or it can still take your mail. If it was\n"
+		        "the only host listed, senders that enforce MTA-STS will wait until you add one.\n"),
+		        name);
+	json_decref(status);
+}
+
 static void print_impact_on_friend(const struct dependents *dependents, const char *name)
 {
 	for (unsigned i = 0; i < dependents->routed.count; i++)
@@ -255,6 +269,7 @@ static enum exit_status remove_friend(
 	        "  {remote}meshctl friend remove %s\n"),
 	        friend->name, edit->config.settings.name);
 	dependents_print_local_impact(dependents, friend->name);
+	print_mta_sts_removal(edit, friend->name);
 	print_impact_on_friend(dependents, friend->name);
 	if (settings_is_exit(&edit->config.settings))
 		print(_("%s can no longer use this exit. Outbound mail that is queued is still sent.\n"),

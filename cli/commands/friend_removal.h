@@ -37,3 +37,6 @@ bool friend_removal_is_over(const struct cli *cli, const struct former_friend *f
 
 /* If `friend` was one of our exits, prints a reminder to update SPF. `settings` must predate the removal. */
 void print_exit_removal(const struct settings *settings, const struct friend *friend);
+
+/* If a local domain may have an MTA-STS policy, prints a reminder to take the relay `name` out of it. */
+void print_mta_sts_removal(const struct edit *edit, const char *name);

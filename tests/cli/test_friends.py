@@ -177,6 +177,15 @@ def test_block_removes_the_friend_and_its_static_routes(server, key_line_of):
     assert server.read("blocked") == ""
 
 
+@pytest.mark.parametrize("command", ["block", "friend deny", "friend remove"])
+@pytest.mark.parametrize("domain", [{}, {"mta_sts": {"step": "done"}}], ids=["plain", "mta_sts"])
+def test_dropping_a_relay_mentions_the_mta_sts_policy(server, daemon, key_line_of, command, domain):
+    daemon.reply = json.dumps({"result": {"domains": [{}, domain]}}).encode()
+    server.ok("friend", "add", "--allow", key_line_of("ana"))
+    server.ok("domain", "add", "luz.example")
+    assert ("MX record and its line in the policy" in server.ok(*command.split(), "ana")) == bool(domain)
+
+
 def test_block_takes_a_key_or_its_prefix(server, key_line_of):
     line = key_line_of("ana")
     key = line.split()[2]
