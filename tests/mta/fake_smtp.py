@@ -23,10 +23,22 @@ def _openssl(*arguments):
 class Certificate:
     """A new key with a self-signed certificate. `pin` is the SHA-256 of the public key."""
 
-    def __init__(self, name):
+    def __init__(self, name, *options):
         self.key, self.chain = f"{sandbox.SCRATCH}/{name}.key", f"{sandbox.SCRATCH}/{name}.pem"
         _openssl("ecparam", "-genkey", "-name", "prime256v1", "-noout", "-out", self.key)
-        _openssl("req", "-x509", "-key", self.key, "-days", "30", "-subj", f"/CN={name}", "-out", self.chain)
+        _openssl(
+            "req",
+            "-x509",
+            "-key",
+            self.key,
+            "-days",
+            "30",
+            "-subj",
+            f"/CN={name}",
+            "-out",
+            self.chain,
+            *options,
+        )
         self.pin = hashlib.sha256(_openssl("pkey", "-in", self.key, "-pubout", "-outform", "DER")).hexdigest()
 
     def save(self, path):
