@@ -246,17 +246,7 @@ static enum sts_step mx_step(const struct planner *planner)
 	return STS_STEP_DONE;
 }
 
-static enum sts_step step_without_policy(struct planner *planner)
-{
-	if (has_earlier_problem(planner))
-		return STS_STEP_BLOCKED;
-	plan_policy(planner);
-	if (planner->relay_count >= OFFER_RELAYS_MIN)
-		return STS_STEP_OFFER;
-	return planner->entry->audit.tls.has_tested_relay ? STS_STEP_TOO_FEW_CERTIFICATES : STS_STEP_UNTESTED;
-}
-
-static enum sts_step step_with_policy(struct planner *planner)
+static enum sts_step policy_step(struct planner *planner)
 {
 	const struct tls_audit *tls = &planner->entry->audit.tls;
 	const char *rejected = planner->problems.rejected;
@@ -264,13 +254,18 @@ static enum sts_step step_with_policy(struct planner *planner)
 	/* Any other change to the policy waits until a relay has a certificate. */
 	bool is_urgent = !lacks_certificate && (rejected != NULL || planner->problems.former != NULL);
 
-	if (lacks_certificate && !settings_is_pool_host(planner->ctx->settings, rejected)) {
+	if (!planner->plan.is_offer && lacks_certificate &&
+	        !settings_is_pool_host(planner->ctx->settings, rejected)) {
 		planner->plan.host = rejected;
 		return STS_STEP_CERTIFICATE;
 	}
 	if (has_earlier_problem(planner))
 		return STS_STEP_BLOCKED;
 	plan_policy(planner);
+	if (planner->plan.is_offer && planner->relay_count >= OFFER_RELAYS_MIN)
+		return STS_STEP_OFFER;
+	if (planner->plan.is_offer)
+		return tls->has_tested_relay ? STS_STEP_TOO_FEW_CERTIFICATES : STS_STEP_UNTESTED;
 	if (planner->differs && planner->plan.policy.count > 0 && (planner->relay_count > 0 || is_urgent))
 		return STS_STEP_POLICY;
 	if (planner->relay_count == 0 && (tls->sts_mode == STS_MODE_ENFORCE || planner->mx_points_to_us))
@@ -297,11 +292,9 @@ static enum sts_step next_step(struct planner *planner)
 	if (scope != tls->sts_scope)
 		return STS_STEP_NO_LOOKUP;
 	planner->mx_points_to_us = mx_points_to_member(mx, planner->ctx->key);
-	if (planner->plan.is_offer)
-		return step_without_policy(planner);
-	if (tls->sts_mode == STS_MODE_UNKNOWN)
+	if (!planner->plan.is_offer && tls->sts_mode == STS_MODE_UNKNOWN)
 		return tls->lacks_curl ? STS_STEP_NO_CURL : STS_STEP_UNREADABLE;
-	return tls->sts_mode == STS_MODE_NONE ? mx_step(planner) : step_with_policy(planner);
+	return tls->sts_mode == STS_MODE_NONE ? mx_step(planner) : policy_step(planner);
 }
 
 struct sts_plan mta_sts_plan(
