@@ -2,109 +2,117 @@
 # shellcheck shell=sh
 #
 # Inspects this machine's firewall for `meshctl doctor` and `meshctl setup`.
-#
-# This is a heuristic: a port is considered blocked if a chain drops packets by default and none of its rules
-# accepts that port.
 : || . "$share/variables.sh" # for shellcheck
 
-# list_rules: prints the nftables and iptables rules, or fails if neither can be listed. nft may be missing,
-# since ufw and Docker need only iptables.
-list_rules() {
-	if nft list ruleset 2>/dev/null; then
-		iptables-legacy-save 2>/dev/null || :
-	else
-		iptables-save 2>/dev/null
-	fi
+# list_iptables PROGRAM BACKEND
+list_iptables() {
+	listing=$("$1-save") && printf 'program %s %s\n%s\n' "$1" "$2" "$listing"
 }
 
-# read_firewall: sets $input_rules, or fails. Omits our own tables, which never open a port.
+# read_firewall: sets $ruleset to the rules of nftables and both iptables backends, or fails if none can be
+# listed. Listing a large blocklist takes seconds, so the other functions share the result.
 read_firewall() {
-	input_rules=$(list_rules) || return
-	input_rules=$(printf '%s\n' "$input_rules" | sed '/^table inet meshd_/,/^}/d') || return
-	input_rules=$(printf '%s\n' "$input_rules" | awk -f "$share/input-rules.awk")
+	ruleset=$(
+		set +e
+		exec 2>/dev/null
+		default=legacy other=nft
+		case $(iptables-save --version) in *nf_tables*) default=nft other=legacy ;; esac
+		for program in iptables ip6tables; do
+			list_iptables $program $default
+			list_iptables $program-$other $other
+		done
+		{ warnings=$(nft list ruleset 2>&1 >&3); } 3>&1 && printf 'warnings\n%s\n' "$warnings"
+	) || [ -n "$ruleset" ]
 }
 
-# dropping_chains: prints each default-drop chain as FAMILY/TABLE/CHAIN. IPv6-only chains count only if there
-# are no others: front ends like ufw use the same rules for both families unless IPv6 is blocked on purpose.
-dropping_chains() (
-	chains=$(printf '%s\n' "$input_rules" | cut -f 1 | uniq | tr ' ' /)
-	printf '%s\n' "$chains" | grep -v '^ip6/' || printf '%s\n' "$chains"
+# follow_rules TYPE HOOKS PROTOCOL PORT ADDRESS [SOURCE INTERFACE]: runs firewall.awk on a connection to a
+# local address, by default from the Internet.
+follow_rules() (
+	interface=${7-$(ip -o address show to "$5" 2>/dev/null | awk '$2 != "lo" { print $2; exit }')}
+	printf '%s\n' "$ruleset" | awk -f "$share/firewall.awk" -v type="$1" -v hooks="$2" -v protocol="$3" \
+		-v port="$4" -v address="$5" -v source="${6:-other}" -v interface="$interface"
 )
 
-# is_accepted CHAIN PROTOCOL PORT [INTERFACE]: succeeds if a rule accepts the port or the whole interface.
-is_accepted() {
-	printf '%s\n' "$input_rules" | grep -F "$1$tab" | grep -Eq \
-		-e "$2 dport ([^a-z]*[^0-9])?$3([^0-9].*)?accept" \
-		-e "-p $2 .*--dports? ([0-9,:]*,)?$3[ ,].*ACCEPT" \
-		-e "iifname \"${4:--}\" [^a-z]*(counter [a-z0-9 ]*)?accept" \
-		-e "-i ${4:--} -j ACCEPT"
-}
+# --- Blocked ports ---
 
-# front_end_of CHAIN: prints the name of the tool that manages CHAIN. Goes by the rules where possible, since
-# the image cannot run the host's programs.
-front_end_of() {
-	if printf '%s\n' "$input_rules" | grep -F "$1$tab" | grep -Eq 'ufw6?-user-input'; then
-		echo ufw
-	elif [ "$1" = "inet filter input" ] && is_yunohost; then
-		echo yunohost
-	elif [ "${1% *}" = "inet firewalld" ] || firewall-cmd --state >/dev/null 2>&1; then
-		echo firewalld
-	elif [ "${1#ip* }" = "filter INPUT" ]; then
-		echo iptables
+# dropping_chains PROTOCOL PORT [ADDRESS SOURCE INTERFACE]: without ADDRESS, tries each public address.
+dropping_chains() {
+	set -- filter 'prerouting|input' "$@"
+	if [ $# -gt 4 ]; then
+		follow_rules "$@"
 	else
-		echo nftables
+		[ -z "$public6" ] || follow_rules "$@" "$public6"
+		{ [ -n "$public6" ] && [ -z "$public4" ]; } ||
+			follow_rules "$@" "$(local_address_for "${public4:-192.0.2.1}")"
 	fi
 }
 
-# allow_command CHAIN PROTOCOL PORT: prints the command that opens the port with $front_end.
-allow_command() {
-	case $front_end in
-	ufw) echo "ufw allow $3/$2" ;;
-	firewalld) echo "firewall-cmd --permanent --add-port=$3/$2; firewall-cmd --reload" ;;
-	yunohost) echo "yunohost firewall open $3 -p $2 meshd" ;;
-	iptables)
-		rule="-I INPUT -p $2 --dport $3 -j ACCEPT"
-		echo "iptables $rule; ip6tables $rule"
+# front_end_of PROGRAM FAMILY TABLE CHAIN HOOK CAUSE: prints the tool that can open a port in this chain. Goes
+# by the rules, since the image cannot run the host's programs. ufw cannot override a rule ahead of its own.
+front_end_of() {
+	case $* in
+	*' inet firewalld '*) echo firewalld && return ;;
+	*' inet filter input '*) is_yunohost && echo yunohost && return ;;
+	*' filter INPUT input policy' | *' ufw'*)
+		case $ruleset in *"ufw${2#ip}-user-input"*) echo ufw && return ;; esac
 		;;
-	*) echo "nft insert rule $1 $2 dport $3 accept" ;;
+	*' filter INPUT '*) case $ruleset in *'-j INPUT_ZONES'*) echo firewalld && return ;; esac ;;
+	esac
+	if [ "$1" = nft ]; then echo nftables; else echo iptables; fi
+}
+
+# insert_command NFT_MATCH IPTABLES_MATCH PROGRAM FAMILY TABLE CHAIN: prints a command that accepts the
+# matching packets ahead of the chain's other rules.
+insert_command() {
+	case $3/$5 in
+	nft/*) echo "nft insert rule $4 $5 $6 $1 accept" ;;
+	*/filter) echo "$3 -I $6 $2 -j ACCEPT" ;;
+	*) echo "$3 -t $5 -I $6 $2 -j ACCEPT" ;;
 	esac
 }
 
-# is_blocked PROTOCOL PORT [INTERFACE]: succeeds if $input_rules probably block the port. If so, sets
-# $firewall_fix to the commands that open it and $front_end to the result of front_end_of.
+# allow_command PROTOCOL PORT CHAIN: prints the command that opens the port with $front_end. To get
+# ahead of a `ufw deny`, first replace and delete any rule for the same port, or `prepend` does nothing.
+allow_command() {
+	# shellcheck disable=SC2086 # split into words
+	case $front_end/$3 in
+	ufw/*-user-input) echo "ufw allow $2/$1; ufw delete allow $2/$1; ufw prepend allow $2/$1" ;;
+	ufw/*) echo "ufw allow $2/$1" ;;
+	firewalld/*) echo "firewall-cmd --permanent --add-port=$2/$1; firewall-cmd --reload" ;;
+	yunohost/*) echo "yunohost firewall open $2 -p $1 meshd" ;;
+	*) insert_command "$1 dport $2" "-p $1 --dport $2" $3 ;;
+	esac
+}
+
+# is_blocked PROTOCOL PORT [ADDRESS SOURCE INTERFACE]: succeeds if $ruleset blocks the port. If so, sets
+# $firewall_fix to the commands that open it and $front_end to the result of front_end_of. Otherwise,
+# $is_undecided is yes if the port depends on a condition that firewall.awk does not know.
 is_blocked() {
-	firewall_fix=''
-	for chain in $(dropping_chains); do
-		chain=$(printf '%s\n' "$chain" | tr / ' ')
-		! is_accepted "$chain" "$@" || continue
-		front_end=$(front_end_of "$chain")
-		firewall_fix="${firewall_fix:+$firewall_fix; }$(allow_command "$chain" "$1" "$2")"
-	done
+	firewall_fix='' is_undecided=no
+	chains=$(dropping_chains "$@") || is_undecided=yes
+	while read -r verdict chain; do
+		[ "$verdict" != unknown ] || is_undecided=yes
+		[ "$verdict" = blocked ] || continue
+		# shellcheck disable=SC2086 # split into words
+		front_end=$(front_end_of $chain)
+		fix=$(allow_command "$1" "$2" "$chain")
+		case $firewall_fix in *"$fix"*) continue ;; esac
+		firewall_fix="${firewall_fix:+$firewall_fix; }$fix"
+	done <<-END
+		$chains
+	END
 	[ -n "$firewall_fix" ]
+}
+
+# is_blocked_on_vpn PROTOCOL PORT: like is_blocked, for a friend's connection through $vpn_device.
+is_blocked_on_vpn() {
+	client=$friend_addresses$vpn_address
+	is_blocked "$1" "$2" "$vpn_address" "${client%% *}" "${vpn_device:-$vpn_interface}"
 }
 
 # --- NAT rules that forward a port elsewhere, such as into a tunnel ---
 
 SWITCH_MANUAL=$datadir/doc/meshd/doc/how-to/switch.md
-
-# follow_nat <RULES: runs nat-rules.awk on the connection that redirections describes.
-follow_nat() {
-	awk -f "$share/nat-rules.awk" -v family="$family" -v interface="$interface" -v address="$address" \
-		-v port="$nat_port"
-}
-
-# redirections ip|ip6 ADDRESS PORT: prints "ADDRESS PORT PROGRAM: RULE" for the rules that redirect
-# connections from the Internet to this local address. nft also lists iptables' rules, but not as their owner
-# wrote them, so it comes last.
-redirections() (
-	family=$1 address=$2 nat_port=$3
-	[ -n "$address" ] || return 0
-	interface=$(ip -o address show to "$address" | awk '{ print $2; exit }')
-	for program in "${family}tables" "${family}tables-legacy" "${family}tables-nft" nft; do
-		if [ "$program" = nft ]; then nft list ruleset; else "$program-save"; fi 2>/dev/null |
-			follow_nat | sed "s/^[^ ]* [^ ]*/& $program:/"
-	done | awk '!is_seen[$1, $2]++'
-)
 
 # is_own_container ADDRESS: succeeds if ADDRESS may be our mail server's container, which meshd monitors. It
 # must be on a bridge or veth device without a default route. Without mailboxes, a container is a tunnel.
@@ -119,12 +127,13 @@ is_own_container() (
 # forwarding_rules PORT: prints the NAT rules that send this public port to another machine or another port.
 # An old MX name may have an IPv6 address even if the relay has none, so all of them count.
 forwarding_rules() {
+	[ -n "${ruleset:-}" ] || read_firewall || return 0
 	{
-		redirections ip "$(local_address_for "${public4:-192.0.2.1}")" "$1"
-		ip -6 -o address show to 2000::/3 | awk -F '[ /]+' '{ print $4 }' | while read -r own; do
-			redirections ip6 "$own" "$1"
-		done
-	} | while read -r new_address new_port rule; do
+		local_address_for "${public4:-192.0.2.1}"
+		ip -6 -o address show to 2000::/3 | awk -F '[ /]+' '{ print $4 }'
+	} | while read -r own; do
+		follow_rules nat prerouting tcp "$1" "$own"
+	done | while read -r new_address new_port rule; do
 		[ "$new_port" != "$1" ] || ! (has_address "$new_address" 2>/dev/null) || continue
 		is_own_container "$new_address" || printf '%s\n' "$rule"
 	done | sort -u
@@ -149,38 +158,16 @@ print_forwarding_fix() {
 
 # --- The lo interface, which the ingress uses to connect from external clients' addresses ---
 
-# filtering_chains: prints "FAMILY TABLE CHAIN HOOK" for each nftables chain that may drop IPv4 on lo. Skips
-# fail2ban's chains, because its bans should apply to relayed mail too.
-filtering_chains() {
-	nft -j list ruleset 2>/dev/null | jq -r '[.nftables[].rule // empty] as $rules
-		| .nftables[].chain // empty | select(.type == "filter" and (.hook | IN("input", "output")))
-		| select(.family | IN("ip", "inet"))
-		| select(.table | test("^(meshd_|f2b)") | not) | . as $chain
-		| select(.policy == "drop" or any($rules[];
-			[.family, .table, .chain] == [$chain.family, $chain.table, $chain.name]))
-		| "\(.family) \(.table) \(.name) \(.hook)"'
-}
-
-# iptables_command PROGRAM CHAIN
-iptables_command() {
-	case $2 in INPUT) echo "$1 -I INPUT -i lo -j ACCEPT" ;; *) echo "$1 -I OUTPUT -o lo -j ACCEPT" ;; esac
-}
-
-accept_commands() {
-	filtering_chains | while read -r family table chain hook; do
-		case "$family $table $chain/$hook" in
-		'ip filter INPUT/'* | 'ip filter OUTPUT/'*) iptables_command iptables "$chain" ;;
-		*/input) echo "nft insert rule $family $table $chain iif lo accept" ;;
-		*) echo "nft insert rule $family $table $chain oif lo accept" ;;
-		esac
-	done
-	for chain in INPUT OUTPUT; do
-		! iptables-legacy-save 2>/dev/null | grep -Eq "^(:$chain DROP|-A $chain )" ||
-			iptables_command iptables-legacy $chain
-	done
-}
-
-# loopback_allow_commands: prints one line of commands that allow all traffic on lo, if any are needed.
+# loopback_allow_commands: prints one line of commands for the chains that may drop IPv4 on lo, if there are
+# any. Skips fail2ban's table, because its bans should apply to relayed mail too.
 loopback_allow_commands() {
-	accept_commands | paste -sd ';' | sed 's/;/; /g'
+	follow_rules filter 'input|output' tcp '' '' '' lo | while read -r _ chain; do
+		# shellcheck disable=SC2086 # split into words
+		set -- $chain
+		case $3/$5 in
+		f2b*) ;;
+		*/input) insert_command 'iif lo' '-i lo' "$@" ;;
+		*) insert_command 'oif lo' '-o lo' "$@" ;;
+		esac
+	done | paste -sd ';' | sed 's/;/; /g'
 }

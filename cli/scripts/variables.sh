@@ -54,7 +54,7 @@ export tab newline part check missing journal_dir acme_options rollback_file    
 export vpn_interface vpn_directory vpn_unit tinc_drop_in                              # lib.sh
 export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_TABLE # lib.sh
 export depth status vpn_device is_slow needs                                          # doctor.sh
-export firewall_fix front_end                                                         # firewall.sh
+export firewall_fix front_end is_undecided                                            # firewall.sh
 export scratch friends tunnel enter has_link LINK_LOST                                # rescue.sh
 export server server_port BEST_MX_TRANSPORT HOST_SERVERS WAIT_TRIES                   # setup/mail-server.sh
 export password_file                                                                  # setup/outbound.sh

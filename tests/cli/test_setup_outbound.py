@@ -298,7 +298,7 @@ def test_containers_get_a_rule_if_the_firewall_needs_one(setup):
     hook = "type filter hook input priority 0; policy drop;"
     chain = "table ip filter {{\n\tchain INPUT {{\n\t\t" + hook + "\n{}\t}}\n}}\n"
     setup.write(nft=chain.format(""))
-    assert "--dport 925 -j ACCEPT" in setup.run("--server", "mailu")
+    assert "dport 925 accept" in setup.run("--server", "mailu")
     assert "firewall" not in setup.run("--server", "mox")
     setup.write(nft=chain.format("\t\tjump ufw-user-input\n"))
     assert "  ufw allow from 172.16.0.0/12 to 169.254.25.25 port 925 proto tcp\n" in setup.run(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl setup relay` with canned output from Docker, ss, nft and the mail server test.
+"""`meshctl setup relay` with canned output from Docker, ss and the mail server test.
 
 tests/hosts and tests/e2e/test_relay_setup.py apply the changes to real servers.
 """
@@ -21,8 +21,8 @@ def shell(build, tmp_path):
 
     def run(code, report=None, **outputs):
         (tmp_path / "meshd.conf").touch()
-        for program in ("docker", "podman", "ss", "nft", "firewall-cmd", "iptables-legacy-save"):
-            output = outputs.get(program.replace("-", "_"))
+        for program in ("docker", "podman", "ss"):
+            output = outputs.get(program)
             body = "exit 1" if output is None else f"printf '%s\\n' {shlex.quote(output)}"
             (tmp_path / program).write_text(f"#!/bin/sh\n{body}\n")
             (tmp_path / program).chmod(0o755)
@@ -139,41 +139,6 @@ def test_only_new_rejection_stops_setup(shell, tmp_path, before, after, start):
         (tmp_path / "port-25.json").write_text(json.dumps(replies(before)))
     output = shell("server=mox server_port=26; compare_replies; echo goes on", replies(after))
     assert output.startswith(start) and ("goes on" in output) == (start != REJECTS), output
-
-
-def table(name, **chains):
-    """Returns a table as `nft list ruleset` prints it."""
-    lines = [f"table {name} {{"]
-    for chain, rules in chains.items():
-        lines += [f"\tchain {chain} {{", *(f"\t\t{rule}" for rule in rules), "\t}"]
-    return "\n".join([*lines, "}\n"])
-
-
-DROPS = "type filter hook input priority filter; policy drop;"
-ACCEPTS_25 = "tcp dport 25 counter packets 0 bytes 0 accept"
-UFW_BESIDE_DOCKER = table("ip filter", INPUT=[DROPS, "counter jump ufw-user-input"], DOCKER=[ACCEPTS_25])
-IPTABLES = "*filter\n:INPUT DROP [0:0]\n-A INPUT -j user\n-A %s -p tcp -m tcp --dport 25 -j ACCEPT\nCOMMIT"
-
-
-@pytest.mark.parametrize(
-    "outputs, firewall_fix",
-    [
-        ({"nft": ""}, None),
-        ({"nft": UFW_BESIDE_DOCKER}, "ufw allow 25/tcp"),
-        ({"nft": table("inet firewalld", filter_INPUT=[DROPS])}, "firewall-cmd --permanent --add-port=25/"),
-        ({"nft": table("ip filter", INPUT=[DROPS, "jump a"], a=["goto b"], b=["jump a", ACCEPTS_25])}, None),
-        ({"nft": table("inet a", input=[DROPS, "iifname vmap { lo : jump b, }"], b=[ACCEPTS_25])}, None),
-        ({"nft": table("inet a", input=[DROPS, "tcp dport 2525 accept"])}, "nft insert rule inet a input"),
-        ({"nft": table("ip a", c=[DROPS, ACCEPTS_25]) + table("ip b", c=[DROPS])}, "nft insert rule ip b c"),
-        ({"nft": table("ip a", c=[DROPS, ACCEPTS_25]) + table("ip6 a", c=[DROPS])}, None),
-        ({"nft": table("inet meshd_libre", input=[DROPS])}, None),
-        ({"nft": "", "iptables_legacy_save": IPTABLES % "DOCKER"}, "iptables -I INPUT -p tcp --dport 25"),
-        ({"nft": "", "iptables_legacy_save": IPTABLES % "user"}, None),
-    ],
-)
-def test_only_rules_reachable_from_input_chain_open_port(shell, outputs, firewall_fix):
-    output = shell('if firewall_blocks_port_25; then echo "$firewall_fix"; else echo open; fi', **outputs)
-    assert output.startswith(firewall_fix or "open"), output
 
 
 @pytest.mark.parametrize("has_apt, hint", [("true", "apt install nsd"), ("false", "# Install nsd, or its")])

@@ -1,16 +1,34 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# Checks that the firewall allows the ports that this server's roles need.
+# Checks that the firewall neither blocks nor diverts the connections that this server's roles need.
 : || . "$share/variables.sh" # for shellcheck
 
 . "$share/firewall.sh"
 
-# check_port PROTOCOL PORT [INTERFACE]: if the port is blocked, adds it to $ports and its fix to $steps.
+# check_forwarding: looks for a NAT rule, such as an old tunnel's, that takes port 25 away from the relay.
+# meshd cannot test this, because connections from this machine skip the prerouting chains.
+check_forwarding() {
+	rules=$(forwarding_rules 25)
+	[ -z "$rules" ] ||
+		fact port25_forwarded note "$(describe_forwarding "$rules")" steps "$(print_forwarding_fix)"
+}
+
+# check_loopback: suggests rules for lo if the ingress gets no greeting when it uses a client's address.
+check_loopback() {
+	[ "$(printf '%s\n' "$status" | jq -r .ingress.client)" = blocked ] || return 0
+	steps=$(loopback_allow_commands)
+	[ -z "$steps" ] || fact loopback_filtered steps "$(ask_to_run "$steps")"
+}
+
+# check_port PROTOCOL PORT [TEST]: if the port is blocked, adds it to $ports and its fix to $steps.
 check_port() {
-	is_blocked "$@" || return 0
-	ports="${ports:+$ports, }$2/$1"
-	steps="${steps:+$steps; }$firewall_fix"
+	if "${3:-is_blocked}" "$1" "$2"; then
+		ports="${ports:+$ports, }$2/$1"
+		steps="${steps:+$steps; }$firewall_fix"
+	elif [ "$is_undecided" = yes ]; then
+		undecided="${undecided:+$undecided, }$2/$1"
+	fi
 }
 
 check_ports() {
@@ -19,9 +37,9 @@ check_ports() {
 		check_port udp 53
 		check_port tcp 53
 	fi
-	check_port tcp "$port" "$vpn_device"
-	[ -z "$domains" ] || check_port tcp "$ingress_port" "$vpn_device"
-	[ "$outbound_limit" = 0 ] || check_port tcp 2587 "$vpn_device"
+	check_port tcp "$port" is_blocked_on_vpn
+	[ -z "$domains" ] || check_port tcp "$ingress_port" is_blocked_on_vpn
+	[ "$outbound_limit" = 0 ] || check_port tcp 2587 is_blocked_on_vpn
 
 	[ -n "$public4$public6" ] || return 0
 	tinc_name=$(tinc_setting Name tinc.conf)
@@ -41,8 +59,12 @@ run_check() {
 		not_run "The firewall was not checked because neither nft nor iptables could list its rules."
 		return 0
 	fi
-	ports='' steps=''
+	[ "$relay" = no ] || check_forwarding
+	ports='' steps='' undecided=''
 	check_ports
 	[ -z "$ports" ] ||
 		fact firewall_blocks detail "$front_end" ports "$ports" steps "$(ask_to_run "$steps")"
+	[ -z "$undecided" ] || [ "$depth" = quick ] ||
+		not_run "The firewall has a rule for %s that could not be evaluated." "$undecided"
+	check_loopback
 }

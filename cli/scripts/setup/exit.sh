@@ -62,7 +62,7 @@ wait_for_outbound_port() {
 # A heuristic, as in `meshctl doctor`: only a friend can really test the port.
 advise_firewall() {
 	vpn_device=$(ip -o address show to "$vpn_address" | awk '{ print $2; exit }')
-	read_firewall && is_blocked tcp "$OUTBOUND_PORT" "$vpn_device" || return 0
+	read_firewall && is_blocked_on_vpn tcp "$OUTBOUND_PORT" || return 0
 	info "The firewall probably blocks port %s, which your friends use to submit mail." \
 		"$OUTBOUND_PORT"
 	ask_to_run "$firewall_fix"

@@ -72,6 +72,7 @@ explain_unreachable() {
 		info "Your mail server sends no greeting to external clients on port %s.
 			Relayed connections arrive on the lo interface, from the sender's original address." \
 			"$1"
+		read_firewall || return 0
 		firewall_fix=$(loopback_allow_commands)
 		[ -z "$firewall_fix" ] ||
 			info "If the firewall is dropping them, add these rules to its saved \
@@ -405,17 +406,18 @@ print_firewall_fix() {
 	ask_to_run "$firewall_fix"
 }
 
-# test_firewall: returns 1 if the firewall probably blocks port 25 now that a container no longer bypasses it.
+# test_firewall: returns 1 if the firewall blocks port 25 for IPv4 now that a container no longer bypasses it.
 test_firewall() {
 	if ! read_firewall; then
 		untested "The firewall, because neither nft nor iptables could list its rules."
-	elif ! is_blocked tcp 25; then
-		[ -n "$(forwarding_rules 25)" ] || passed "The firewall appears to allow port 25."
-	elif is_container; then
-		print_firewall_fix >&2
+	elif is_container && (public6='' && is_blocked tcp 25 && print_firewall_fix >&2); then
 		return 1
-	else
+	elif is_blocked tcp 25; then
 		announce "%s" "$(print_firewall_fix)"
+	elif [ "$is_undecided" = yes ]; then
+		untested "The firewall has a rule for %s that could not be evaluated." 25/tcp
+	elif [ -z "$(forwarding_rules 25)" ]; then
+		passed "The firewall appears to allow port 25."
 	fi
 	[ -n "$friend_addresses" ] || return 0 # the next steps test the port
 	untested "Port 25 from the Internet. Your friends' servers will test it. For the result, run:

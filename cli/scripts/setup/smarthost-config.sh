@@ -281,23 +281,24 @@ END
 	echo "  docker compose restart postfix-mailcow"
 }
 
-# container_networks: prints the subnets of Docker and podman bridges, or else Docker's default range.
+# container_networks: prints "SUBNET BRIDGE" for Docker's and podman's bridges, or else Docker's defaults.
 container_networks() {
 	bridges='^(docker0|br-mailcow|br-[0-9a-f]{12}|(cni-)?podman[0-9]+)$'
-	ip -json -4 route |
-		jq -r --arg bridges "$bridges" '.[] | select(.dev // "" | test($bridges)) | .dst' |
-		grep / || echo 172.16.0.0/12
+	ip -json -4 route | jq -r --arg bridges "$bridges" '.[] | select(.dev // "" | test($bridges))
+		| "\(.dst) \(.dev)"' | grep / || echo 172.16.0.0/12 docker0
 }
 
 # Unlike local programs, which use lo, containers are subject to the firewall's input rules.
 print_container_firewall() {
-	read_firewall && is_blocked tcp 925 || return 0
+	read_firewall || return 0
+	fixes=$(container_networks | while read -r subnet bridge; do
+		is_blocked tcp 925 "$CONTAINER_ADDRESS" "${subnet%/*}" "$bridge" || continue
+		echo "  $firewall_fix" |
+			sed "s|allow 925/tcp|allow from $subnet to $CONTAINER_ADDRESS port 925 proto tcp|g"
+	done | uniq)
+	[ -n "$fixes" ] || return 0
 	info "Your firewall blocks containers from reaching port 925. On the host, run:"
-	if [ "$front_end" = ufw ]; then
-		container_networks | sed "s|.*|  ufw allow from & to $CONTAINER_ADDRESS port 925 proto tcp|"
-	else
-		echo "  $firewall_fix"
-	fi
+	echo "$fixes"
 }
 
 # --- Any server ---

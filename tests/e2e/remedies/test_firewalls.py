@@ -41,9 +41,10 @@ def test_fail2ban_chain_precedes_firewall(luz, operator):
 
 
 @pytest.mark.remedy("home_unreachable")
-def test_a_rule_rejects_only_the_ingress_port(luz, operator):
+def test_a_rule_with_an_unknown_condition_rejects_the_ingress_port(luz, operator):
     luz.run("nft", "add table inet own; add chain inet own in { type filter hook input priority 0; }")
-    luz.run("nft", "add rule inet own in iif != lo tcp dport 2525 reject")
+    luz.run("nft", "add rule inet own in iif != lo meta length > 1 tcp dport 2525 reject")
+    assert "2525/tcp that could not be evaluated" in luz.sh("meshctl --json doctor", check=False)
     operator.add_manual_step("home_unreachable", lambda _: luz.sh("nft flush ruleset"))
     operator.repair("luz")
 

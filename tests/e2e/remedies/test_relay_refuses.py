@@ -77,7 +77,8 @@ def test_a_relay_that_the_publisher_cannot_reach_is_not_in_dns(community):
     community["rosa"].run(
         "nft", "add table ip shut; add chain ip shut in { type filter hook input priority 0; }"
     )
-    community["rosa"].run("nft", "add rule ip shut in iifname wan tcp dport 25 reject with tcp reset")
+    others = "iifname wan ip saddr 203.0.113.0/24"  # looks like a ban, so `doctor` does not blame the rule
+    community["rosa"].run("nft", f"add rule ip shut in {others} tcp dport 25 reject with tcp reset")
     community.run("luz", f"meshctl friend add --allow '{community.key_line('rosa')}'")
     wait_for_state(community, "rosa", "verified")  # canaries do not come from the Internet
     community["ana"].sh("meshctl check")  # replaces the earlier, successful probe of rosa
