@@ -141,6 +141,13 @@ def test_only_new_rejection_stops_setup(shell, tmp_path, before, after, start):
     assert output.startswith(start) and ("goes on" in output) == (start != REJECTS), output
 
 
+@pytest.mark.parametrize("cause, goes_on", [("silent", False), ("refused", True)])
+def test_ipv6_does_not_hide_that_ipv4_is_dropped(shell, cause, goes_on):
+    report = {"ipv4": {"result": "failed", "cause": cause}, "ipv6": {"result": "passed"}}
+    stubs = "require_resolver() { :; }; run_tests() { :; }; server=Postfix public6="
+    assert ("goes on" in shell(f"{stubs}; test_before_move; echo goes on", report)) == goes_on
+
+
 @pytest.mark.parametrize("has_apt, hint", [("true", "apt install nsd"), ("false", "# Install nsd, or its")])
 def test_hints_name_apt_only_if_it_exists(shell, has_apt, hint):
     assert shell(f"has_apt() {{ {has_apt}; }}; install_command nsd").startswith(hint)

@@ -188,5 +188,5 @@ def _check_host(host, traits, events):
         assert re.search(
             trait.cause or "", " ".join(operator.read.split())
         ), f"{trait.name}: the cause was not reported"
-        assert not trait.finding or trait.finding in operator.codes, f"status never showed {trait.finding}"
+        assert operator.codes.issuperset(trait.finding.split()), f"status never showed {trait.finding}"
     assert not operator.remedies or any(each.cause for each in traits), f"unexpected: {operator.remedies}"

@@ -34,7 +34,7 @@ class Trait:
     needs: frozenset  # parts that another trait must provide
     excludes: frozenset  # parts that no trait may provide
     cause: str  # if set, remedies are allowed, and meshctl's output must match this regex
-    finding: str  # `status` has to show this code
+    finding: str  # `status` has to show these codes, separated by spaces
     cannot_work: bool  # setup may refuse
 
 
@@ -432,13 +432,13 @@ def oracle_cloud(host):
     host.sh("iptables -A OUTPUT -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset")
 
 
-@trait(provides="firewall", needs="postfix", cause="firewall|external ones", finding="client_blocked")
+@trait(provides="firewall", needs="postfix", cause="firewall|external ones")
 def only_127_on_lo(host):
     """An anti-spoofing rule found in many guides."""
     host.sh("iptables -A INPUT -i lo ! -s 127.0.0.0/8 -j DROP")
 
 
-@trait(provides="firewall", needs="postfix", cause="firewall", finding="loopback_filtered")
+@trait(provides="firewall", needs="postfix", cause="firewall", finding="client_blocked loopback_filtered")
 def only_127_on_lo_in_nftables(host):
     """The operator adds the same rule later, in a custom nftables table."""
     yield

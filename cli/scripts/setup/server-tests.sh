@@ -48,10 +48,16 @@ run_tests() {
 
 # --- Checks used both before and after the move ---
 
-# is_reachable: succeeds if $report shows a usable upstream address.
+# is_reachable: succeeds if $report shows a usable upstream address. IPv6 is not enough if IPv4 is dropped.
 is_reachable() {
-	has_result '.ipv4.result == "passed" or .ipv6.result == "passed"' ||
+	has_result '.ipv4.result == "passed" or (.ipv6.result == "passed" and .ipv4.cause != "silent")' ||
 		{ is_proxy_allowed && has_result '.ipv4.cause == "proxy"'; }
+}
+
+print_loopback_fix() {
+	read_firewall && firewall_fix=$(loopback_allow_commands) && [ -n "$firewall_fix" ] || return 0
+	info "If the firewall is dropping packets on lo, add these rules to its saved configuration and run:
+		%s" "  $firewall_fix"
 }
 
 # explain_unreachable PORT: explains why external clients cannot reach the server on PORT.
@@ -72,12 +78,7 @@ explain_unreachable() {
 		info "Your mail server sends no greeting to external clients on port %s.
 			Relayed connections arrive on the lo interface, from the sender's original address." \
 			"$1"
-		read_firewall || return 0
-		firewall_fix=$(loopback_allow_commands)
-		[ -z "$firewall_fix" ] ||
-			info "If the firewall is dropping them, add these rules to its saved \
-				configuration and run:
-				%s" "  $firewall_fix"
+		print_loopback_fix
 		;;
 	*) info "Your mail server is not responding on port %s. Make sure that it is running." "$1" ;;
 	esac
@@ -342,8 +343,10 @@ test_mail_to_friends() {
 	elif probe_postfix "mesh-probe@$probed_domain"; then
 		passed "Mail from your server to your friends reaches the relay."
 	else
-		die "A probe from your Postfix did not reach the relay, so mail to your friends may bounce.
-			Search the Postfix log for %s." "mesh-probe@$probed_domain"
+		info "A probe from your Postfix did not reach the relay, so mail to your friends may bounce.
+			Search the Postfix log for %s." "mesh-probe@$probed_domain" >&2
+		print_loopback_fix >&2
+		exit 1
 	fi
 }
 

@@ -22,7 +22,7 @@ def find_tests(holder):
 
 @pytest.fixture(scope="module")
 def tested():
-    codes = {each.finding.partition("/")[0] for each in TRAITS.values() if each.finding}
+    codes = {code.partition("/")[0] for each in TRAITS.values() for code in each.finding.split()}
     suites = ("adversarial", "e2e", "systemd")
     for path in [path for suite in suites for path in SOURCE.glob(f"tests/{suite}/**/test_*.py")]:
         module = importlib.import_module(".".join(path.relative_to(SOURCE).with_suffix("").parts))
