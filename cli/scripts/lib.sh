@@ -378,7 +378,16 @@ is_installed() {
 
 # apt_install ARGUMENT...: skips recommended packages, or wireguard-tools would pull in a kernel.
 apt_install() {
-	DEBIAN_FRONTEND=noninteractive apt-get -qq --no-remove --no-install-recommends install "$@" 2>&1
+	DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=600 --no-remove \
+		--no-install-recommends install "$@" 2>&1
+}
+
+# wait_for_apt: a new VPS often upgrades itself for minutes. Meanwhile, packages look partly installed and
+# debconf may be locked too. If the wait times out, the next step reports the problem.
+wait_for_apt() {
+	apt-get -qq -o DPkg::Lock::Timeout=0 check 2>&1 | grep -q lock-frontend || return 0
+	info "Waiting for another program, such as unattended-upgrades, to release apt's lock."
+	apt-get -qq -o DPkg::Lock::Timeout=1800 check >/dev/null 2>&1 || :
 }
 
 # half_installed_packages: prints those that dpkg was unpacking when it died. apt considers them installed.
@@ -418,6 +427,7 @@ finish_our_installation() {
 # install_packages PACKAGE...
 install_packages() {
 	has_apt || die "Install these packages first: %s" "$*"
+	wait_for_apt
 	require_no_other_installation
 	[ ! -e "$our_packages" ] || finish_our_installation </dev/null >/dev/null 2>&1
 	mkdir -p "${our_packages%/*}"

@@ -5,6 +5,7 @@ Each command is killed after its first change, run again and killed after the ne
 ends. A step that depends on an earlier step of the same run is therefore never performed.
 """
 
+import fcntl
 import re
 
 import pytest
@@ -21,6 +22,7 @@ from tests.support.world import EXTERNAL_SENDER, NET, POOL, PUBLIC_NETWORK
 ETC = f"/etc/meshd/{NET}"
 NEW_SERVER = f"--net {NET} --yes --test-networks {PUBLIC_NETWORK}"
 RUNS_MAX = 50
+CONTROL = "Package: tinc\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: test\n"
 
 # Runs the real program. Then kills the whole command, unless an earlier run was killed at this point.
 WRAPPER = r"""#!/bin/sh
@@ -209,13 +211,10 @@ class TestOneMachine:
         machine.sh("ip address add 10.66.0.5 dev lo; meshctl init --yes --vpn-address 10.66.0.5")
         assert "10.66.0.5" in machine.sh("meshctl key") and not machine.sh("ls /etc/tinc")
 
-    def test_init_finishes_only_its_own_package_installation(self, machine):
-        """Uses the real apt and dpkg, with a stand-in for the tinc package that kills them in each script."""
-        control = "Package: tinc\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: test\n"
-        killer = '#!/bin/sh\n! mkdir "/run/{}" || kill -s KILL -- "-$COMMAND_GROUP" $PPID\n'
-        machine.write("/run/tinc/DEBIAN/control", control)
-        for script in ("preinst", "postinst"):
-            machine.write(f"/run/tinc/DEBIAN/{script}", killer.format(script), 0o755)
+    @staticmethod
+    def offer_tinc(machine):
+        """Gives the real apt and dpkg a substitute for the tinc package, built from /run/tinc."""
+        machine.write("/run/tinc/DEBIAN/control", CONTROL)
         machine.sh(
             """set -e
             install -D /usr/sbin/tincd /run/tinc/usr/local/sbin/tincd
@@ -228,9 +227,30 @@ class TestOneMachine:
             echo 'deb [trusted=yes] file:/run/archive ./' >/etc/apt/sources.list
             apt-get update"""
         )
-        line = f"meshctl init {NEW_SERVER} --vpn tinc"
-        machine.write("/run/other/DEBIAN/control", control.replace("tinc", "other"))
+
+    @staticmethod
+    def unpack_another_package(machine):
+        machine.write("/run/other/DEBIAN/control", CONTROL.replace("tinc", "other"))
         machine.sh("dpkg-deb -Znone --build /run/other && dpkg --unpack /run/other.deb")
+
+    def test_init_waits_for_an_upgrade_that_is_still_running(self, machine):
+        self.offer_tinc(machine)
+        self.unpack_another_package(machine)
+        with open(machine.path("/var/lib/dpkg/lock-frontend"), "w") as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            init = machine.start("sh", "-c", f"meshctl init {NEW_SERVER} --vpn tinc >/run/output 2>&1")
+            wait_until("init says that it is waiting", lambda: machine.sh("grep Waiting /run/output"))
+            machine.sh("DPKG_FRONTEND_LOCKED=1 dpkg --configure other")
+        assert init.wait(SECONDS) == 0 and is_listening(machine, 655), machine.read("/run/output")
+
+    def test_init_finishes_only_its_own_package_installation(self, machine):
+        """Each of the package's scripts kills apt and dpkg."""
+        killer = '#!/bin/sh\n! mkdir "/run/{}" || kill -s KILL -- "-$COMMAND_GROUP" $PPID\n'
+        for script in ("preinst", "postinst"):
+            machine.write(f"/run/tinc/DEBIAN/{script}", killer.format(script), 0o755)
+        self.offer_tinc(machine)
+        self.unpack_another_package(machine)
+        line = f"meshctl init {NEW_SERVER} --vpn tinc"
         output = machine.sh(f"! {line}")
         assert "install ok unpacked" in machine.sh("dpkg --status other")
         outbound_setup.run_printed_commands(machine, output.partition("Then run")[0])
