@@ -211,6 +211,17 @@ class TestOneMachine:
         machine.sh("ip address add 10.66.0.5 dev lo; meshctl init --yes --vpn-address 10.66.0.5")
         assert "10.66.0.5" in machine.sh("meshctl key") and not machine.sh("ls /etc/tinc")
 
+    @pytest.mark.parametrize("program, prefix", [("postconf", ""), ("apt-cache", "Version: ")])
+    def test_setup_relay_refuses_an_old_postfix_before_any_change(self, machine, program, prefix):
+        line = f"meshctl setup relay {NEW_SERVER} --public-address 203.0.113.22"
+        machine.write("/usr/local/sbin/postconf", "#!/bin/sh\nexit 127\n", 0o755)
+        machine.write(f"/usr/local/sbin/{program}", f"#!/bin/sh\necho {prefix}3.6.4\n", 0o755)
+        files = machine.sh("find /etc")
+        assert "Postfix 3.7 or later" in machine.sh(f"! {line}")
+        assert machine.sh("find /etc") == files
+        machine.sh(f"sed -i s/3.6.4/3.10.2/ /usr/local/sbin/{program}")
+        assert "Install Postfix" in machine.sh(line.replace("--yes", "--dry-run"), check=False)
+
     @staticmethod
     def offer_tinc(machine):
         """Gives the real apt and dpkg a substitute for the tinc package, built from /run/tinc."""
