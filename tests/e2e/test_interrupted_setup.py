@@ -13,7 +13,7 @@ import pytest
 from tests.e2e import outbound_setup
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ
-from tests.support import acme
+from tests.support import acme, apparmor
 from tests.support.community import INGRESS, RELAY, SECONDS, Community
 from tests.support.machine import Machine
 from tests.support.sandbox import wait_until
@@ -201,8 +201,10 @@ class TestOneMachine:
         return machine
 
     def test_init_with_wireguard(self, machine):
+        apparmor.confine_wireguard(machine)
         output = run_with_interruptions(machine, f"meshctl init {NEW_SERVER} --vpn wireguard")
         assert machine.sh(f"wg show {NET} public-key") in output and "eva" in machine.sh("meshctl members")
+        assert machine.sh("ss -Hlnu 'sport = :655'")
 
     def test_init_can_switch_to_an_existing_vpn(self, machine):
         machine.write("/run/points", "")

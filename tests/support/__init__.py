@@ -15,6 +15,7 @@ control.py    a scripted control socket
 terminal.py   a program on a pseudo-terminal
 container.py  a mail server in a podman container
 machine.py    one of several Debian hosts in a sandbox
+apparmor.py   Ubuntu's restrictions on WireGuard, for such a host
 world.py      a small Internet: registrar, resolver, external sender
 router.py     a home router with NAT in that Internet
 acme.py       a certificate authority for the world

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Imitates the AppArmor profiles for wg and wg-quick in Ubuntu 25.04 and later, on any kernel."""
+
+_WG = """#!/bin/sh
+for file in "$@" /proc/$$/fd/1; do
+    [ -f "$file" ] || continue
+    case $(realpath "$file") in
+    /etc/wireguard/* | /var/log/*) ;; # our log files replace the journal
+    *) echo "$file: Permission denied" >&2; exit 1 ;;
+    esac
+done
+exec /usr/bin/wg "$@"
+"""
+
+# Bringing a link up opens its port, and wg-quick's ip lacks CAP_NET_BIND_SERVICE.
+_IP = """#!/bin/sh
+case $* in 'link set mtu '*' up dev '*)
+    port=$(wg show "$7" listen-port)
+    [ "$port" = 0 ] || [ "$port" -ge 1024 ] || { echo "port $port: Permission denied" >&2; exit 2; }
+esac
+exec /bin/ip "$@"
+"""
+
+
+def confine_wireguard(machine):
+    """wg-quick looks for programs in its own directory first, so it is copied next to the wrappers."""
+    machine.write("/usr/local/sbin/wg", _WG, 0o755)
+    machine.write("/usr/local/confined/ip", _IP, 0o755)
+    machine.sh("cd /usr/local; cp /usr/bin/wg-quick confined; ln -sf ../confined/wg-quick sbin")
