@@ -148,6 +148,17 @@ bool unclaimed_domains_prepare(struct unclaimed_domains *unclaimed, struct job_r
 	return true;
 }
 
+/* Returns true if a friend claims `domain`. Its own status then tells it to publish the new MX. */
+static bool is_claimed_by_friend(const struct members *members, const char *domain)
+{
+	for (unsigned i = 0; i < members->count; i++) {
+		if (member_is_friend(members->list[i]) &&
+		        domains_contain(members->list[i]->card.domains, domain))
+			return true;
+	}
+	return false;
+}
+
 void unclaimed_domains_run(
         struct unclaimed_domains *unclaimed, struct context *ctx, const struct members *members)
 {
@@ -157,7 +168,8 @@ void unclaimed_domains_run(
 		struct unclaimed_domain *entry = &unclaimed->found[i];
 
 		if (ctx->now.mono_ms >= entry->deferred_ms + UNCLAIMED_MEMORY_MS ||
-		        !could_be_claimed(ctx->settings, entry->name.text))
+		        !could_be_claimed(ctx->settings, entry->name.text) ||
+		        (!entry->has_owner && is_claimed_by_friend(members, entry->name.text)))
 			forget(unclaimed, entry);
 	}
 	if (unclaimed->sample_count > 0)
@@ -174,16 +186,41 @@ static bool concerns_us(const struct unclaimed_domain *entry, const struct conte
 	return !entry->has_owner || unclaimed_domain_points_to(entry, ctx->key);
 }
 
+/* Like mx_find_owner(), but for a host in a domain that we route to a friend, such as its old MX name. */
+static const struct mx_record *find_friends_host(const struct context *ctx, const struct routes *routes,
+        const struct mx_answer *answer, uint8_t owner[KEY16_SIZE])
+{
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		const char *host = answer->records[i].host;
+		const struct route *route = routes_find(routes, host);
+
+		for (const char *dot = strchr(host, '.'); route == NULL && dot != NULL;
+		        dot = strchr(dot + 1, '.'))
+			route = routes_find(routes, dot + 1);
+		if (route != NULL && !route_is_owned_by(route, ctx->key)) {
+			memcpy(owner, route->member, KEY16_SIZE);
+			return &answer->records[i];
+		}
+	}
+	return NULL;
+}
+
 static void store_answer(struct unclaimed_domains *unclaimed, struct context *ctx,
-        const struct members *members, const struct mx_answer *answer)
+        const struct members *members, const struct routes *routes, const struct mx_answer *answer)
 {
 	struct unclaimed_domain *previous = find(unclaimed, answer->domain);
 	struct unclaimed_domain entry = {.name = domain_name_of(text_bytes(answer->domain)),
 	        .deferred_ms = previous != NULL ? previous->deferred_ms : ctx->now.mono_ms};
+	const struct mx_record *mx = mx_find_owner(ctx, members, answer, entry.owner);
 
-	entry.has_owner = mx_find_owner(ctx, members, answer, entry.owner) != NULL;
-	/* An alias such as www inherits an MX that nobody published for it. */
-	if (answer->record_count == 0 || answer->is_alias || !concerns_us(&entry, ctx)) {
+	if (mx == NULL)
+		mx = find_friends_host(ctx, routes, answer, entry.owner);
+	entry.has_owner = mx != NULL;
+	/* Nobody published an MX for an alias such as www, or for a member's MX host itself (RFC 5321 5.1).
+	 */
+	bool is_implicit = answer->is_alias || (mx != NULL && strcmp(mx->host, answer->domain) == 0);
+
+	if (answer->record_count == 0 || is_implicit || !concerns_us(&entry, ctx)) {
 		if (previous != NULL)
 			forget(unclaimed, previous);
 		return;
@@ -198,10 +235,10 @@ static void store_answer(struct unclaimed_domains *unclaimed, struct context *ct
 }
 
 void unclaimed_domains_on_result(struct unclaimed_domains *unclaimed, struct context *ctx,
-        const struct members *members, const struct job_result *result)
+        const struct members *members, const struct routes *routes, const struct job_result *result)
 {
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		if (result->mx.answers[i].status == MX_LOOKUP_OK)
-			store_answer(unclaimed, ctx, members, &result->mx.answers[i]);
+			store_answer(unclaimed, ctx, members, routes, &result->mx.answers[i]);
 	}
 }

@@ -14,6 +14,7 @@
 #pragma once
 
 #include "proto/membership/members.h"
+#include "proto/relay/route_table.h"
 #include "proto/task.h"
 
 #define PERSIST_REMOVED_DOMAIN "removed-domain "
@@ -32,8 +33,8 @@ struct unclaimed_domains {
 
 	struct unclaimed_domain {
 		struct domain_name name;
-		bool has_owner;            /* false if the MX names no member, but resolves to our address */
-		uint8_t owner[KEY16_SIZE]; /* the member that the MX names: this one or a friend */
+		bool has_owner; /* false if the MX host is no member's, but resolves to our address */
+		uint8_t owner[KEY16_SIZE]; /* whose MX host it uses: this member or a friend */
 		int64_t deferred_ms;       /* when its mail was last deferred (monotonic) */
 	} found[UNCLAIMED_FOUND_MAX];
 	unsigned found_count;
@@ -54,7 +55,7 @@ void unclaimed_domains_restore(struct unclaimed_domains *unclaimed, struct bytes
 bool unclaimed_domains_may_be_forgotten(
         const struct unclaimed_domains *unclaimed, const struct settings *settings, const char *domain);
 
-/* Returns true if the MX for `entry` names the member with this key. */
+/* Returns true if the MX host for `entry` belongs to the member with this key. */
 bool unclaimed_domain_points_to(const struct unclaimed_domain *entry, const uint8_t key[KEY16_SIZE]);
 
 /* Records that the relay deferred a recipient in `domain`, which must pass domain_check(). */
@@ -75,4 +76,4 @@ bool unclaimed_domains_prepare(struct unclaimed_domains *unclaimed, struct job_r
 
 /* Stores the result of a JOB_MX_HERE, which is borrowed. A failed lookup changes nothing. */
 void unclaimed_domains_on_result(struct unclaimed_domains *unclaimed, struct context *ctx,
-        const struct members *members, const struct job_result *result);
+        const struct members *members, const struct routes *routes, const struct job_result *result);

@@ -42,17 +42,6 @@ enum accept_status relay_reporter_accept_status(const struct context *ctx, const
 	return status != ACCEPT_OK ? status : domain_status(ctx, routes, mx_monitor, member, domain);
 }
 
-static bool claims(const struct member *member, const char *wanted)
-{
-	struct bytes domains = member->card.domains, domain;
-
-	while (domains_next(&domains, &domain)) {
-		if (bytes_equal(domain, text_bytes(wanted)))
-			return true;
-	}
-	return false;
-}
-
 /* Returns true if the route has outlived its claim although the MX is unchanged, as after a restore. */
 static bool has_lost_claim(
         const struct report_source *source, const struct route *route, const struct member *friend)
@@ -61,7 +50,8 @@ static bool has_lost_claim(
 		return false;
 	const struct mx_status *mx = mx_monitor_get(source->inputs->mx, route->domain);
 
-	return mx != NULL && mx_points_to_member(mx, friend->key) && !claims(friend, route->domain);
+	return mx != NULL && mx_points_to_member(mx, friend->key) &&
+	       !domains_contain(friend->card.domains, route->domain);
 }
 
 /* Lists up to `limit` unclaimed domains whose MX points to `friend`. Returns their number. */
@@ -74,7 +64,8 @@ static unsigned list_unclaimed(const struct report_source *source, const struct 
 		const struct unclaimed_domain *found = &source->unclaimed->found[i];
 		const char *domain = found->name.text;
 
-		if (unclaimed_domain_points_to(found, friend->key) && !claims(friend, domain) &&
+		if (unclaimed_domain_points_to(found, friend->key) &&
+		        !domains_contain(friend->card.domains, domain) &&
 		        routes_find(source->routes, domain) == NULL)
 			entries[count++] = (struct accept_entry){text_bytes(domain), ACCEPT_UNCLAIMED};
 	}

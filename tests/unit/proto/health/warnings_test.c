@@ -656,6 +656,63 @@ static void the_local_relay_reports_a_forgotten_domain_too(void **state)
 	assert_warnings(LUZ, "domain_unclaimed/reported luz new.test");
 }
 
+static struct mx_answer deferred_mx;
+
+static void answer_with_deferred_mx(enum node_index node, struct job_result *result)
+{
+	struct mx_answer answer = deferred_mx;
+
+	(void)node;
+	if (result->type != JOB_MX_HERE)
+		return;
+	answer.records = array_copy(answer.records, 1, sizeof *answer.records);
+	result->mx = (struct mx_result){array_copy(&answer, 1, sizeof answer), 1};
+}
+
+/* Makes eva defer mail for `domain`, whose MX `host` resolves to eva. */
+static void defer_at_eva(const char *domain, const char *host)
+{
+	static struct mx_record record;
+
+	deferred_mx = (struct mx_answer){.records = &record, .record_count = 1};
+	snprintf(deferred_mx.domain, sizeof deferred_mx.domain, "%s", domain);
+	snprintf(record.host, sizeof record.host, "%s", host);
+	cluster.tamper = answer_with_deferred_mx;
+	core_report_deferred(cluster.nodes[EVA].core, cluster.now, domain);
+	cluster_run(120);
+}
+
+/* SPEC 6.2 */
+static void a_forgotten_domain_with_the_old_mx_name_alerts_at_its_home(void **state)
+{
+	(void)state;
+	defer_at_eva("new.test", "a.mx.luz.test");
+	defer_at_eva("other.test", "mail.andaluz.test");
+	assert_warnings(LUZ, "domain_unclaimed/reported eva new.test");
+	assert_warnings(EVA, "domain_unclaimed other.test");
+	cluster_raise_alert(LUZ, FINDING_DOMAIN_UNCLAIMED);
+}
+
+/* SPEC 6.2 */
+static void an_mx_host_is_not_a_forgotten_domain(void **state)
+{
+	char host[DOMAIN_LENGTH_MAX + 1];
+
+	(void)state;
+	snprintf(host, sizeof host, "%.*s.luz.test", KEY_POOL_LENGTH, cluster.world.mx[0].host);
+	defer_at_eva(host, host);
+	defer_at_eva("mail.luz.test", "mail.luz.test");
+	assert_warnings(LUZ, "");
+	assert_warnings(EVA, "");
+}
+
+static void a_relay_is_not_advised_to_add_a_friends_domain(void **state)
+{
+	(void)state;
+	defer_at_eva("luz.test", "vps.provider.test");
+	assert_warnings(EVA, "");
+}
+
 /* SPEC 6.2 */
 static void a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not(void **state)
 {
@@ -724,4 +781,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(losing_the_only_prober_is_one_alert),
         CLUSTER_TEST(relays_report_a_forgotten_domain_to_its_home_only),
         CLUSTER_TEST(the_local_relay_reports_a_forgotten_domain_too),
+        CLUSTER_TEST(a_forgotten_domain_with_the_old_mx_name_alerts_at_its_home),
+        CLUSTER_TEST(an_mx_host_is_not_a_forgotten_domain),
+        CLUSTER_TEST(a_relay_is_not_advised_to_add_a_friends_domain),
         CLUSTER_TEST(a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not))

@@ -27,7 +27,8 @@ static bool finish(struct core *core, const struct observation *seen, const stru
 {
 	(void)core;
 	(void)seen;
-	unclaimed_domains_on_result(&unclaimed, &ctx, &(struct members){.count = 0}, result);
+	unclaimed_domains_on_result(
+	        &unclaimed, &ctx, &(struct members){.count = 0}, &(struct routes){.count = 0}, result);
 	return true;
 }
 
