@@ -74,6 +74,11 @@ def test_the_plan_names_the_hosts_and_domains_that_depend_on_the_gateway(c):
     assert "gateway for: paz.example" in plan
 
 
+def test_setup_points_to_the_switch_guide_before_offering_a_forwarded_domain(c):
+    screen = c["gateway"].sh("! meshctl setup relay --yes")
+    assert screen.index("switch.md") < screen.index("meshctl domain add paz.example")
+
+
 def test_the_gateway_keeps_its_mail_paths(c):
     add_domains, setup, change_port = step("## Make a gateway", PAGE)
     c.run(*add_domains)
