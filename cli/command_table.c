@@ -42,7 +42,8 @@ const struct command command_table[] = {
 		.synopsis = N_("[EXIT...]"), .max_arguments = EXITS_MAX,
 		.summary = N_("list the DNS records that you need, and their state"),
 		.details = N_("Asks your name servers directly, so changes show up at once. To see the SPF "
-			"record for exits that you don't use yet, name them."),
+			"record for exits that you don't use yet, name them. meshd remembers --move DOMAIN "
+			"until the move is over; for a preview, use --move all."),
 		.options = {
 			{"--zone", NULL, N_("print the records in zone file format")},
 			{"--dane", NULL, N_("also list the TLSA records that would enable DANE")},

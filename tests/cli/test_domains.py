@@ -95,3 +95,14 @@ def test_moving_one_domain_leaves_the_advice_for_the_others(server, daemon):
     records = json.loads(server.ok("--json", "dns", "--move", "luz.example"))["dns_records"]
     advice = sorted((each["zone"], each["state"]) for each in records)
     assert advice == [("luz.example", "remove"), ("shop.example", "keep")]
+
+
+@pytest.mark.namespaces(seconds=1)  # for root
+def test_a_move_says_when_it_is_remembered(server, daemon):
+    record = {"type": "MX", "value": "10 mx.provider.example.", "state": "keep", "is_other_server": True}
+    server.append("domains", "luz.example\n")
+    daemon.answer_to("check", {})
+    daemon.answer_to("confirm-move", {})
+    daemon.answer_to("dns", {"dns_records": [{"zone": "luz.example", "name": "luz.example", **record}]})
+    assert "remember" not in server.ok("dns", "--move", "all")
+    assert "will remember that luz.example" in server.ok("dns", "--move", "luz.example")
