@@ -166,11 +166,15 @@ static void start_daemon(const struct cli *cli)
 	const char *const enable[] = {"systemctl", "enable", "--quiet", unit, NULL};
 	const char *const restart[] = {"systemctl", "restart", unit, NULL};
 
+	if (is_test(cli)) { /* otherwise the unit creates these */
+		make_directories(cli->paths.var);
+		make_directories(cli->paths.run);
+	}
 	snprintf(unit, sizeof unit, "meshd@%s", cli->paths.net);
 	if (is_test(cli))
 		print(_("To start meshd, run:\n"
-		        "  meshd --net %s\n"),
-		        cli->paths.net);
+		        "  meshd --net %s --prefix %s\n"),
+		        cli->paths.net, cli->paths.prefix);
 	else if (access("/run/systemd/system", F_OK) != 0)
 		print("%s", _("Without systemd, start meshd and the ingress yourself: see meshd(8).\n"));
 	else if (!run_program(enable, NULL) || !run_program(restart, NULL))

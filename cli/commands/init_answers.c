@@ -251,7 +251,9 @@ static bool check_answer(const struct settings *given, enum question_id id, cons
 	}
 	if (id == ASK_PUBLIC_ADDRESS && address_parse(answer, strlen(answer), &address) == RESULT_OK &&
 	        !settings_is_public(given, &address)) {
-		print(_("%s is not a public address. Use your router's external address.\n"), answer);
+		print(_("%s is not a public address, so senders cannot reach it.\n"
+		        "Use your router's external address.\n"),
+		        answer);
 		return false;
 	}
 	return true;

@@ -485,6 +485,10 @@ restart_service() {
 # one.
 require_public_address() {
 	[ "$dynamic" = no ] || [ -n "$public6" ] || return 0
+	[ -n "$public4" ] || [ -e "$etc/meshd.conf" ] ||
+		die "This role needs a public IPv4 address, but none was found on this machine.
+			If it is behind NAT, repeat the command with its external address:
+			  --public-address ADDRESS"
 	[ -n "$public4" ] || [ -z "$public6" ] ||
 		die "This server has only IPv6, which many senders cannot use.
 			It can be a home, but not a relay or a publisher.

@@ -37,6 +37,7 @@ enum config_error_code {
 	CONFIG_BAD_CHOICE,         /* subject: the setting; other: its valid values */
 	CONFIG_BAD_PORT,           /* subject: the bad value */
 	CONFIG_BAD_ADDRESS,        /* subject: the bad value */
+	CONFIG_UNUSABLE_ADDRESS,   /* subject: the address */
 	CONFIG_BAD_NETWORK,        /* subject: the bad value */
 	CONFIG_BAD_MAIL_ADDRESS,   /* subject: the bad value */
 	CONFIG_BAD_PIN,            /* subject: the bad value */

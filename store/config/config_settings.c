@@ -70,8 +70,10 @@ static bool add_public_address(struct parser *p, const char *text)
 		settings->public_source = ADDRESS_BY_NAME;
 		return parse_domain(p, text, &settings->public_host);
 	}
-	if (!parse_host_address(p, text, &address))
+	if (address_parse(text, strlen(text), &address) != RESULT_OK)
 		return reject(p, CONFIG_BAD_PUBLIC_ADDRESS, text);
+	if (!address_is_usable_host(&address))
+		return reject(p, CONFIG_UNUSABLE_ADDRESS, text);
 	bool is_v4 = address.length == ADDRESS_V4_BYTES;
 	struct address *slot = is_v4 ? &settings->public4 : &settings->public6;
 

@@ -39,9 +39,9 @@ bool parse_port(struct parser *p, const char *text, uint16_t *out)
 
 bool parse_host_address(struct parser *p, const char *text, struct address *out)
 {
-	if (address_parse(text, strlen(text), out) != RESULT_OK || !address_is_usable_host(out))
+	if (address_parse(text, strlen(text), out) != RESULT_OK)
 		return reject(p, CONFIG_BAD_ADDRESS, text);
-	return true;
+	return address_is_usable_host(out) || reject(p, CONFIG_UNUSABLE_ADDRESS, text);
 }
 
 bool parse_domain(struct parser *p, const char *text, struct domain_name *out)

@@ -106,6 +106,14 @@ def test_setup_relay_asks_for_a_public_address_until_it_is_valid(server):
     assert "192.168.1.5 is not a public address" in output and "at 8.8.8.8" in output
 
 
+def test_setup_relay_behind_nat_recommends_an_option_that_works(blank):
+    blank.stub_script("setup/relay.sh", 'require_public_address; echo "at $public4"\n')
+    fake_root(blank)
+    command = ("setup", "relay", "--yes", "--name=vps", "--vpn-address=10.66.0.22", "--public-address=")
+    option, _ = blank.fails(*command).splitlines()[-1].split()
+    assert "at 8.8.8.8" in blank.ok(*command, option, "8.8.8.8")
+
+
 def test_setup_runs_init_only_after_the_plan_is_confirmed(blank):
     blank.stub_script("setup/exit.sh", 'plan_change "Be $name." || exit 10\n')
     fake_root(blank)
@@ -179,7 +187,9 @@ def test_init_never_replaces_a_key(server):
         (["--name", "luz\npublish yes"], "one short line"),
         (["luz"], "key line: not found"),
         (["--name=luz", "--vpn-address=10.66.0.21", "--port=25"], "neither can be 25"),
-        (["--name=luz", "--vpn=tinc", "--public-address=10.0.0.1"], "not reachable from the Internet"),
+        (["--name=luz", "--vpn=tinc", "--public-address=10.0.0.1"], "10.0.0.1 is private"),
+        (["--vpn-address=127.0.0.1"], "127.0.0.1 is a loopback"),
+        (["--public-address=::1"], "::1 is a loopback"),
     ],
 )
 def test_init_writes_nothing_after_an_invalid_option(blank, options, message):

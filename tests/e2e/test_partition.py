@@ -36,8 +36,6 @@ def servers(build):
     sandbox.add_addresses(*ADDRESSES.values())
     set_clock(0)
     for name, server in servers.items():
-        for directory in ("run", "var/lib"):
-            (server.prefix / directory / "meshd" / NET).mkdir(parents=True)
         server.init(name=name, address=ADDRESSES[name])
         server.ok("config", "set", "mta", "other")
         server.append("meshd.conf", "resolvers 127.0.0.1\n")
