@@ -229,7 +229,8 @@ def quick_markers(check):
     if probe.returncode == 0:
         return QUICK
     error = probe.stderr.strip().splitlines()[-1]
-    check.left_out.append(f"the quick tests that start meshd, the ingress or the milter ({error})")
+    reason = re.sub(r"^\w+: (\[Errno \d+\] )?", "", error)  # an exception's name would suggest a failure
+    check.left_out.append(f"the quick tests that start meshd, the ingress or the milter ({reason})")
     return f"{QUICK} and not namespaces"
 
 

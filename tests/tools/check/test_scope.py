@@ -3,11 +3,13 @@
 
 import os
 import sys
+import types
 
 import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
+from tests.tools.check import run
 
 DEBIAN_12 = 'ID=debian\nVERSION_ID="12"\n'
 MTA = """\
@@ -59,3 +61,10 @@ def test_the_short_check_keeps_short_sandboxes_and_the_walkthrough():
     collect = (sys.executable, "-B", "-m", "pytest", "--short", "--collect-only", "-q")
     lines = sandbox.run(*collect, *kept, "tests/e2e/test_scenario.py", cwd=SOURCE).stdout.splitlines()
     assert {line.partition("::")[0] for line in lines if "::" in line} == set(kept)
+
+
+def test_missing_namespaces_are_not_shown_as_an_error(monkeypatch):
+    monkeypatch.setattr(run, "ENTER_SANDBOX", "raise OSError(1, 'cannot create namespaces')")
+    check = types.SimpleNamespace(left_out=[])
+    assert "not namespaces" in run.quick_markers(check)
+    assert check.left_out[0].endswith("(cannot create namespaces)")

@@ -101,3 +101,13 @@ def test_namespaces_alone_are_not_enough(prefix, missing):
     script = sandbox.read(SOURCE / "dev/require-sandbox")  # a limited root may be unable to read the tree
     done = sandbox.run(*prefix.split(), "sh", "-s", "dev/demo", input=script, cwd="/", check=False)
     assert done.returncode == 1 and missing in done.stdout, done.stdout
+
+
+def test_the_build_shows_its_progress_and_its_errors(host, tmp_path):
+    shutil.copytree(SOURCE / "dev", tmp_path / "dev")
+    host.replace("dev/install-packages", ":")
+    host.replace("meson", ":")
+    host.replace("ninja", "seq -f '[%g/200] Compiling a/b.c' 100; echo 'a/b.c: error: oops'; exit 1")
+    del host.environment["MESHD_BUILD"]
+    status, output = host.demo("--quick", source=tmp_path)
+    assert status == 1 and output.count("% built") == 5 and "error: oops" in output, output
