@@ -227,6 +227,18 @@ static void relay_reports_home_down(void **state)
 	expect_warning(EVA, FINDING_FRIEND_HOME_DOWN, LUZ);
 }
 
+static void a_home_that_removed_its_last_domain_is_not_unreachable(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].home_status = HOME_TEMPFAIL;
+	cluster_run(120);
+	expect_warning(LUZ, FINDING_HOME_UNREACHABLE, EVA);
+	cluster.nodes[LUZ].settings.domain_count = 0;
+	cluster_configure(LUZ);
+	cluster_run(120);
+	assert_null(cluster_warning(LUZ, FINDING_HOME_UNREACHABLE));
+}
+
 static void mail_for_a_blocked_member_is_reported_as_held(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
@@ -760,6 +772,7 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(failed_listing_is_not_treated_as_empty_queue),
         CLUSTER_TEST(reports_deleted_queue_at_relay_and_home_for_30_days),
         CLUSTER_TEST(reports_deleted_empty_queue_for_one_day), CLUSTER_TEST(relay_reports_home_down),
+        CLUSTER_TEST(a_home_that_removed_its_last_domain_is_not_unreachable),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held), CLUSTER_TEST(reports_friend_that_left),
         CLUSTER_TEST(ignores_removed_friend_until_new_request),
         CLUSTER_TEST(friend_request_keeps_headline_and_clears_with_sender),
