@@ -62,6 +62,8 @@ def c_tests(changed, build):
     wants_all = any(map(READ_BY_C_TESTS.fullmatch, changed))
     quick, others = [], []
     for test in json.loads((build / "meson-info/intro-tests.json").read_text()):
+        if any(suite.endswith(":agents") for suite in test["suite"]):
+            continue  # not a C program
         if wants_all or _contains(_program(test["cmd"], build), names):
             (quick if any(suite.endswith(":unit") for suite in test["suite"]) else others).append(
                 test["name"]

@@ -267,6 +267,7 @@ def check_all(check, installation):
         if not installation.result():
             return
         check.meson_suite("unit", GCC, "unit")
+        check.meson_suite("agents", GCC, "agents")
         others = background.submit(run_cpu_bound_stages, check)
         check.pytest("python", QUICK)
         check.pytest("servers", SERVERS)
