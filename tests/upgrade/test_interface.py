@@ -4,6 +4,7 @@
 import pytest
 
 from tests.support import sandbox
+from tests.support.schema import SCHEMA
 from tests.upgrade import interface
 from tests.upgrade.release import RELEASES
 
@@ -14,6 +15,15 @@ def test_changelog_lists_every_removed_name(build, release):
     assert {line.split()[0] for line in promised} == {"command", "metric", "status"}
     gone, listed = promised - interface.describe(build.meshctl), interface.retired_names(release.name)
     assert sorted(line for line in gone if not interface.is_retired(line, listed)) == []
+
+
+def test_the_promised_fields_of_key_and_dns_exist():
+    key, dns = (interface.resolve(SCHEMA["properties"][name])["properties"] for name in ("key", "dns"))
+    record = interface.resolve(dns["dns_records"])["items"]["properties"]
+    assert {interface.type_of(key[name]) for name in ("net", "name", "key", "key_line")} == {"string"}
+    assert "MX" in record["type"]["enum"] and "spf" in record["purpose"]["enum"]
+    assert {"ok", "missing", "change", "later", "untested"} <= set(record["state"]["enum"])
+    assert interface.type_of(record["wait_s"]) == "integer"
 
 
 @pytest.mark.parametrize(
