@@ -49,7 +49,7 @@ void relay_list_run(struct relay_list *list, struct context *ctx, const struct m
         const struct peers *peers, const struct canary_monitor *canaries)
 {
 	struct listed_relay relays[CARD_SELECTED_MAX];
-	struct relay_evidence evidence[CARD_SELECTED_MAX] = {{false}};
+	struct relay_evidence evidence[CARD_SELECTED_MAX] = {{0}};
 	struct relay_decision decisions[CARD_SELECTED_MAX];
 	int64_t now_ms = ctx->now.mono_ms;
 	unsigned count = 0;
