@@ -179,8 +179,8 @@ static json_t *finding_object(
 		set_integer(object, "expired", finding->expired_s);
 	if (finding->is_removable)
 		set_flag(object, "is_removable", true);
-	if (finding->detail != NULL)
-		set_text(object, "detail", finding->detail);
+	if (finding_detail(finding) != NULL)
+		set_text(object, "detail", finding_detail(finding));
 	set_reason(object, &finding->reason);
 	return object;
 }

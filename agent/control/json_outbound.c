@@ -67,8 +67,8 @@ static json_t *exit_object(const struct node_view *node, const struct exit_healt
 
 	set_text(object, "name", exit->name);
 	set_text(object, "state", evidence_state_name(exit->state));
-	if (exit->problem != NULL)
-		set_text(object, "problem", exit->problem);
+	if (exit->problem != VARIANT_NONE)
+		set_text(object, "problem", finding_variant_names[exit->problem]);
 	if (exit->probe != NULL)
 		set(object, "probe",
 		        answer_object((node->now.mono_ms - exit->probed_ms) / 1000, exit->probe->is_accepted,

@@ -10,7 +10,7 @@ static bool should_alert(const struct finding *finding)
 	if (finding->code == FINDING_DOMAIN_UNCLAIMED)
 		return finding->has_member; /* not if the MX merely resolves to our address */
 	if (finding->code == FINDING_DNS_ONLY_BY_RESOLVER)
-		return finding_has_detail(finding, "parent_answers");
+		return finding->variant == VARIANT_PARENT_ANSWERS;
 	if (finding->code == FINDING_QUEUED_MAIL_LOST && finding->count == 0)
 		return false;
 	if (finding_type(finding->code)->severity < SEVERITY_ACTION)
@@ -27,8 +27,7 @@ static bool has_changed_mx_host(const struct path_check *check)
 static uint64_t extent_of(const struct finding *finding)
 {
 	if (finding->code == FINDING_RELAY_FAILS) /* bouncing or losing mail is worse than deferring it */
-		return finding_has_detail(finding, canary_outcome_names[CANARY_REFUSED]) ||
-		       finding_has_detail(finding, canary_outcome_names[CANARY_ACCEPTED]);
+		return finding->canary == CANARY_REFUSED || finding->canary == CANARY_ACCEPTED;
 	return finding_has_trait(finding->code, TRAIT_GROWS) ? finding->count : 0;
 }
 
@@ -38,11 +37,11 @@ static void add(struct alert_subject **list, unsigned *count, const struct findi
 
 	*subject = (struct alert_subject){.is_outage = is_outage, .extent = extent_of(finding)};
 	snprintf(subject->cause, sizeof subject->cause, "%s", finding_type(finding->code)->name);
-	if (finding->detail != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL))
-		snprintf(subject->detail, sizeof subject->detail, "%s", finding->detail);
+	if (finding_detail(finding) != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL))
+		snprintf(subject->detail, sizeof subject->detail, "%s", finding_detail(finding));
 	if (finding->code == FINDING_MX_HOST_ADDED)
 		snprintf(subject->detail, sizeof subject->detail, "%.*s", ALERT_WORD_SIZE - 1, finding->host);
-	if (finding->code == FINDING_DOMAIN_UNCLAIMED && finding_has_detail(finding, "reported"))
+	if (finding->code == FINDING_DOMAIN_UNCLAIMED && finding->variant == VARIANT_REPORTED)
 		return; /* all relays and domains share one subject; see alert_subject_is_weekly() */
 	if (finding->has_member)
 		memcpy(subject->member, key16_text(finding->member).text, KEY_POOL_LENGTH);

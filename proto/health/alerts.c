@@ -293,7 +293,7 @@ static bool is_pending(const struct path_check *check)
 {
 	const struct finding *diagnosis = &check->diagnosis;
 
-	if (finding_has_detail(diagnosis, "inside_view"))
+	if (diagnosis->variant == VARIANT_INSIDE_VIEW)
 		return false;
 	return diagnosis->code != FINDING_NONE && finding_type(diagnosis->code)->severity == SEVERITY_INFO;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "proto/util/assert.h"
-#include "proto/wire/canary.h"
 
 /* Identifiers for the `causes` column of findings.def, with the same values as enum finding_code. */
 enum {
@@ -28,6 +27,21 @@ static const struct finding_type types[FINDING_CODES] = {
 	[FINDING_##code] = {#name, STAGE_##stage, SEVERITY_##severity, CAUSES_AND_TRAITS(__VA_ARGS__, 0, 0)},
 #include "proto/health/findings.def"
 #undef FINDING
+};
+
+const char *const finding_variant_names[FINDING_VARIANTS] = {
+        [VARIANT_PARENT_ANSWERS] = "parent_answers",
+        [VARIANT_INSIDE_VIEW] = "inside_view",
+        [VARIANT_DOWN] = "down",
+        [VARIANT_PUBLISHER_SILENT] = "publisher_silent",
+        [VARIANT_UNSENT] = "unsent",
+        [VARIANT_HELD] = "held",
+        [VARIANT_REPORTED] = "reported",
+        [VARIANT_NO_FRIEND] = "no_friend",
+        [VARIANT_NO_OFFER] = "no_offer",
+        [VARIANT_PORT_BLOCKED] = "port_blocked",
+        [VARIANT_AT_LIMIT] = "at_limit",
+        [VARIANT_PROBE] = "probe",
 };
 
 const struct finding_type *finding_type(enum finding_code code)
@@ -83,27 +97,29 @@ static bool are_different(const char *a, const char *b)
 	return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;
 }
 
-static bool have_same_detail(const struct finding *a, const struct finding *b)
+const char *finding_detail(const struct finding *finding)
 {
-	return a->detail == NULL || b->detail == NULL ? a->detail == b->detail
-	                                              : strcmp(a->detail, b->detail) == 0;
+	if (finding->variant != VARIANT_NONE)
+		return finding_variant_names[finding->variant];
+	return finding->canary != CANARY_NONE ? canary_outcome_names[finding->canary] : finding->detail;
 }
 
-bool finding_has_detail(const struct finding *finding, const char *detail)
+static bool have_same_detail(const struct finding *a, const struct finding *b)
 {
-	return finding->detail != NULL && strcmp(finding->detail, detail) == 0;
+	const char *first = finding_detail(a), *second = finding_detail(b);
+
+	return first == NULL || second == NULL ? first == second : strcmp(first, second) == 0;
 }
 
 bool finding_diverts_senders(const struct finding *finding)
 {
-	return finding_has_detail(finding, canary_outcome_names[CANARY_UNREACHABLE]) ||
-	       finding_has_detail(finding, canary_outcome_names[CANARY_DEFERRED]);
+	return finding->canary == CANARY_UNREACHABLE || finding->canary == CANARY_DEFERRED;
 }
 
 /* Returns true if mail is lost, held or about to expire. */
 static bool is_about_stranded_mail(const struct finding *warning)
 {
-	return finding_has_trait(warning->code, TRAIT_STRANDED) || finding_has_detail(warning, "held");
+	return finding_has_trait(warning->code, TRAIT_STRANDED) || warning->variant == VARIANT_HELD;
 }
 
 /* Returns true if `warning` rests on evidence, such as a wrong answer, that `cause` does not explain. */
@@ -112,7 +128,7 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	if (warning->code == FINDING_EXIT_FAILS &&
 	        (cause == FINDING_RELAY_FAILS || cause == FINDING_RELAY_WITHDRAWN ||
 	                cause == FINDING_RELAY_UNREACHABLE))
-		return !finding_has_detail(warning, "probe");
+		return warning->variant != VARIANT_PROBE;
 	if (cause == FINDING_RELAYS_NOT_CONNECTED &&
 	        (warning->code == FINDING_RELAY_FAILS || warning->code == FINDING_RELAY_WITHDRAWN))
 		return !finding_diverts_senders(warning);
@@ -123,9 +139,8 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	if (cause != FINDING_RELAY_NOT_CONNECTED)
 		return false;
 	if (warning->code == FINDING_NS_FAULTY)
-		return !finding_has_detail(warning, "down") &&
-		       !finding_has_detail(warning, "publisher_silent");
-	return finding_has_detail(warning, "refused");
+		return warning->variant != VARIANT_DOWN && warning->variant != VARIANT_PUBLISHER_SILENT;
+	return warning->canary == CANARY_REFUSED;
 }
 
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)
@@ -184,6 +199,12 @@ struct finding finding_with_detail(struct finding finding, const char *detail)
 	return finding;
 }
 
+struct finding finding_with_variant(struct finding finding, enum finding_variant variant)
+{
+	finding.variant = variant;
+	return finding;
+}
+
 struct finding finding_pending(const char *detail, const struct reason *reason)
 {
 	return finding_with_detail(finding_make(FINDING_PENDING, NULL, reason), detail);
@@ -215,7 +236,7 @@ struct event finding_event(const struct finding *finding, enum event_code code)
 	struct event event = {
 	        .code = code,
 	        .cause = finding_type(finding->code)->name,
-	        .detail = finding->detail,
+	        .detail = finding_detail(finding),
 	        .member = finding->has_member ? finding->member : NULL,
 	        .domain = finding->domain,
 	        .address = &finding->address,

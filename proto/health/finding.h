@@ -19,6 +19,7 @@
 #include "proto/types/domain.h"
 #include "proto/types/evidence.h"
 #include "proto/util/reason.h"
+#include "proto/wire/canary.h"
 
 /* The requirements for mail to reach a local domain, in the order an operator sets them up. */
 enum stage {
@@ -73,6 +74,27 @@ struct finding_type {
 	unsigned traits; /* flags from enum finding_trait */
 };
 
+/* The details that affect a decision, such as whether to alert. Those that only select a text are strings. */
+enum finding_variant {
+	VARIANT_NONE,
+	VARIANT_PARENT_ANSWERS,   /* the parent zone's name servers answer us, but the domain's do not */
+	VARIANT_INSIDE_VIEW,      /* this machine sees a different zone than senders do */
+	VARIANT_DOWN,             /* the name server does not respond */
+	VARIANT_PUBLISHER_SILENT, /* the name server's publisher has not been heard from */
+	VARIANT_UNSENT,           /* no canary can be sent until an MX points to us */
+	VARIANT_HELD,             /* the mail is on hold */
+	VARIANT_REPORTED,         /* a relay reported the unclaimed domain */
+	VARIANT_NO_FRIEND,        /* the exit is not an allowed friend */
+	VARIANT_NO_OFFER,         /* the friend does not offer to be an exit */
+	VARIANT_PORT_BLOCKED,     /* the exit's outgoing port 25 is blocked */
+	VARIANT_AT_LIMIT,         /* the exit's daily limit is used up */
+	VARIANT_PROBE,            /* the exit failed our probe */
+	FINDING_VARIANTS
+};
+
+/* The stable name of each variant, such as "parent_answers". NULL for VARIANT_NONE. */
+extern const char *const finding_variant_names[FINDING_VARIANTS];
+
 /* Fields that do not apply to `code` are zero. */
 struct finding {
 	enum finding_code code;
@@ -89,8 +111,11 @@ struct finding {
 	bool is_removable;
 	uint64_t count;       /* usually a number of messages; see findings.def */
 	int64_t expired_s;    /* when the mail or signature expires or expired (Unix time) */
-	const char *detail;   /* a keyword such as "no-route"; static storage */
 	struct reason reason; /* text from a peer or tool; for display only */
+	/* At most one of the next three is set. See finding_detail(). */
+	enum finding_variant variant;
+	enum canary_outcome canary; /* how canaries fail */
+	const char *detail; /* a keyword that only selects a text, such as "no-route"; static storage */
 };
 
 /* Returns the properties of a code below FINDING_CODES. Static storage. */
@@ -130,10 +155,13 @@ struct finding plain_finding(enum finding_code code);
 /* Returns `finding` with `detail`, which must have static storage. */
 struct finding finding_with_detail(struct finding finding, const char *detail);
 
-/* Returns true if `finding` has this detail. */
-bool finding_has_detail(const struct finding *finding, const char *detail);
+/* Returns `finding` with `variant`. */
+struct finding finding_with_variant(struct finding finding, enum finding_variant variant);
 
-/* Returns true if the finding's detail is a canary outcome that makes senders try another relay. */
+/* Returns the keyword that appears as "detail" in JSON, the log and saved alerts, or NULL. Static storage. */
+const char *finding_detail(const struct finding *finding);
+
+/* Returns true if the finding's canary outcome makes senders try another relay. */
 bool finding_diverts_senders(const struct finding *finding);
 
 /* Returns FINDING_PENDING for the test named by `detail`. `reason` is copied and may be NULL. */

@@ -265,7 +265,7 @@ static struct finding find_blocked_queue(const struct home_facts *facts, const s
 	 */
 	if (accepted < in_a_row)
 		return finding_with_reason(FINDING_MTA_QUEUE_HELD, NULL, queued->count);
-	return finding_with_detail(blocked, "held");
+	return finding_with_variant(blocked, VARIANT_HELD);
 }
 
 bool home_awaits_queue_listing(const struct context *ctx, const struct health_inputs *inputs)

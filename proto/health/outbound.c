@@ -30,16 +30,17 @@ bool outbound_is_listening(const struct health_inputs *inputs)
 
 /* --- An exit --- */
 
-/* Returns the value for exit_health.problem, or NULL. `probe` may be NULL. */
-static const char *problem_of(const struct exit_target *target, const struct exit_probe_result *probe)
+/* Returns the value for exit_health.problem. `probe` may be NULL. */
+static enum finding_variant problem_of(
+        const struct exit_target *target, const struct exit_probe_result *probe)
 {
 	if (!target->has_offer)
-		return "no_offer";
+		return VARIANT_NO_OFFER;
 	if (target->is_port_blocked)
-		return "port_blocked";
+		return VARIANT_PORT_BLOCKED;
 	if (target->is_at_limit)
-		return "at_limit";
-	return probe != NULL && !probe->is_accepted ? "probe" : NULL;
+		return VARIANT_AT_LIMIT;
+	return probe != NULL && !probe->is_accepted ? VARIANT_PROBE : VARIANT_NONE;
 }
 
 static bool reports_wrong_names(const struct exit_report *report)
@@ -64,7 +65,7 @@ struct exit_health outbound_exit(
 
 	if (friend == NULL) {
 		health.state = EVIDENCE_BROKEN;
-		health.problem = "no_friend";
+		health.problem = VARIANT_NO_FRIEND;
 		return health;
 	}
 	health.key = friend->key;
@@ -78,7 +79,7 @@ struct exit_health outbound_exit(
 	}
 	health.report = relay_status_exit(inputs->relay_status, friend->key);
 	health.problem = problem_of(target, health.probe);
-	if (health.problem != NULL)
+	if (health.problem != VARIANT_NONE)
 		health.state = EVIDENCE_BROKEN;
 	else if (health.probe != NULL && !may_fail_to_deliver(health.report))
 		health.state = EVIDENCE_VERIFIED;
@@ -90,7 +91,7 @@ struct exit_health outbound_exit(
 static bool is_failing(const struct context *ctx, const struct exit_target *target)
 {
 	return problem_of(target, task_get(ctx, JOB_EXIT_PROBE, bytes_of(target->key, KEY_SIZE))->value) !=
-	       NULL;
+	       VARIANT_NONE;
 }
 
 struct spf_health outbound_spf(
@@ -279,15 +280,15 @@ static void check_exit(struct warning_scan *scan, unsigned index)
 	const bool has_held_mail = health.report != NULL && health.report->has_held_mail;
 
 	if (has_held_mail)
-		warning_add(scan, FINDING_OUTBOUND_DELAYED, health.key, NULL)->detail = "held";
+		warning_add(scan, FINDING_OUTBOUND_DELAYED, health.key, NULL)->variant = VARIANT_HELD;
 	if (health.key == NULL) {
 		struct finding *finding = warning_add(scan, FINDING_OUTBOUND_INCOMPLETE, NULL, NULL);
 
-		finding->detail = health.problem;
+		finding->variant = health.problem;
 		finding_set_name(finding->host, health.name);
 	} else if (health.state == EVIDENCE_BROKEN) {
 		warning_add(scan, FINDING_EXIT_FAILS, health.key, is_refused ? &health.probe->reply : NULL)
-		        ->detail = health.problem;
+		        ->variant = health.problem;
 	} else if (health.report != NULL && !has_held_mail) {
 		check_report(scan, health.key, health.report);
 	}

@@ -15,10 +15,9 @@
 /* The state of one configured exit. Pointers are borrowed from the core. */
 struct exit_health {
 	const char *name;
-	const uint8_t *key;        /* NULL if `name` is not an allowed friend */
-	enum evidence_state state; /* verified if it accepts our probe and reports no problems */
-	/* If it is broken: "no_friend", "no_offer", "port_blocked", "at_limit" or "probe". Else NULL. */
-	const char *problem;
+	const uint8_t *key;                    /* NULL if `name` is not an allowed friend */
+	enum evidence_state state;             /* verified if it accepts our probe and reports no problems */
+	enum finding_variant problem;          /* why it is broken, or VARIANT_NONE */
 	const struct exit_probe_result *probe; /* NULL until a probe completes */
 	int64_t probed_ms;                     /* when `probe` completed (monotonic) */
 	const struct exit_report *report;      /* as reported by the exit, or NULL */

@@ -158,16 +158,19 @@ static void check_name_server(struct warning_scan *scan, const struct name_serve
 			finding->detail = "stale";
 			finding->since_ms = server->stale_ms;
 		} else if (publisher != NULL && is_silent(scan, publisher)) {
-			add_name_server(scan, FINDING_NS_FAULTY, server)->detail = "publisher_silent";
+			add_name_server(scan, FINDING_NS_FAULTY, server)->variant = VARIANT_PUBLISHER_SILENT;
 		}
 	} else if (is_own_name_server(scan, server)) {
-		add_name_server(scan, FINDING_OWN_NS_FAULTY, server)->detail = "down";
+		add_name_server(scan, FINDING_OWN_NS_FAULTY, server)->variant = VARIANT_DOWN;
 	} else if (server->reason.failure != FAILURE_NO_IPV4_ADDRESS) { /* untested, for lack of IPv6 */
 		bool is_abandoned = publisher != NULL && scan_member_has_left(scan, publisher);
 		struct finding *finding = add_name_server(scan, FINDING_NS_FAULTY, server);
 
+		if (is_abandoned)
+			finding->detail = "abandoned";
+		else
+			finding->variant = VARIANT_DOWN;
 		/* A missing answer alone does not justify removal; the problem may be on our side. */
-		finding->detail = is_abandoned ? "abandoned" : "down";
 		finding->is_removable =
 		        is_abandoned && has_other_working_server(scan->inputs->delegation, server);
 	}

@@ -80,7 +80,7 @@ struct finding relay_health_finding(
 	struct finding finding = finding_make(code, member, failure != NULL ? &failure->reply : NULL);
 
 	if (failure != NULL)
-		finding.detail = canary_outcome_names[failure->outcome];
+		finding.canary = failure->outcome;
 	return finding;
 }
 
@@ -115,16 +115,9 @@ const struct relay_health *relay_health_find_bypassed(const struct relay_health 
 	return relay_health_any_usable(list, count) ? silent : NULL;
 }
 
-static const char unsent[] = "unsent";
-
 struct finding relay_health_awaiting_mx(void)
 {
-	return finding_with_detail(finding_make(FINDING_CANARY_PENDING, NULL, NULL), unsent);
-}
-
-bool relay_health_is_awaiting_mx(const struct finding *finding)
-{
-	return finding->detail == unsent;
+	return finding_with_variant(plain_finding(FINDING_CANARY_PENDING), VARIANT_UNSENT);
 }
 
 /* How much a relay's state matters for the diagnosis, from least to most. */

@@ -52,9 +52,8 @@ bool relay_health_any_usable(const struct relay_health *list, unsigned count);
  */
 const struct relay_health *relay_health_find_bypassed(const struct relay_health *list, unsigned count);
 
-/* These create and recognize the finding "no canary can be sent until an MX points to us". */
+/* Returns the finding "no canary can be sent until an MX points to us". */
 struct finding relay_health_awaiting_mx(void);
-bool relay_health_is_awaiting_mx(const struct finding *finding);
 
 /*
  * Returns FINDING_NONE if every relay in DNS is verified and was reached by a probe or by real mail.

@@ -476,11 +476,11 @@ bool cluster_resolves(enum node_index node, enum finding_code code)
 
 void cluster_assert_finding(const struct finding *finding, const char *name)
 {
-	bool has_detail = strchr(name, '/') != NULL && finding->detail != NULL;
+	bool has_detail = strchr(name, '/') != NULL && finding_detail(finding) != NULL;
 	char actual[128];
 
 	snprintf(actual, sizeof actual, "%s%s%s", finding_type(finding->code)->name, has_detail ? "/" : "",
-	        has_detail ? finding->detail : "");
+	        has_detail ? finding_detail(finding) : "");
 	assert_string_equal(actual, name);
 }
 
@@ -499,8 +499,8 @@ static void print_number(FILE *out, long long number)
 static void print_finding(FILE *out, const struct finding *finding)
 {
 	fputs(finding_type(finding->code)->name, out);
-	if (finding->detail != NULL)
-		fprintf(out, "/%s", finding->detail);
+	if (finding_detail(finding) != NULL)
+		fprintf(out, "/%s", finding_detail(finding));
 	for (const struct node *node = cluster.nodes; node < cluster.nodes + NODES; node++) {
 		if (finding->has_member && memcmp(finding->member, node->person.key, KEY_SIZE) == 0)
 			print_word(out, node->settings.name);

@@ -70,7 +70,7 @@ static void ignores_canary_with_wrong_relay_certificate(void **state)
 	eva->delivers_as = ana;
 	cluster_wait(DETECTION_S);
 	assert_false(is_published(eva));
-	assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "accepted");
+	assert_string_equal(finding_detail(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)), "accepted");
 }
 
 static void forged_and_replayed_tokens_do_not_withdraw_relay(void **state)
@@ -293,7 +293,8 @@ static void port_conflict_breaks_relay_despite_canaries(void **state)
 	cluster_wait(75 + 30 + 30);
 	for (unsigned i = 0; i < 10; i++) {
 		assert_int_equal(health_of(eva).evidence.state, EVIDENCE_BROKEN);
-		assert_string_equal(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)->detail, "mta_down");
+		assert_string_equal(
+		        finding_detail(cluster_warning(LUZ, FINDING_RELAY_WITHDRAWN)), "mta_down");
 		cluster_wait(60);
 	}
 	assert_int_equal(health_of(ana).evidence.state, EVIDENCE_VERIFIED);

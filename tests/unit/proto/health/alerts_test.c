@@ -333,7 +333,7 @@ static void silent_name_servers_alert_only_if_their_parent_answers(void **state)
 	domains[0].diagnosis.code = FINDING_DNS_ONLY_BY_RESOLVER;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
-	domains[0].diagnosis.detail = "parent_answers";
+	domains[0].diagnosis.variant = VARIANT_PARENT_ANSWERS;
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), NOTHING);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 }
@@ -357,7 +357,7 @@ static void resolves_outage_even_if_dns_is_untestable(void **state)
 	break_domain(0);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
 	domains[0].state = EVIDENCE_UNTESTED;
-	domains[0].diagnosis = finding_pending("inside_view", NULL);
+	domains[0].diagnosis = finding_with_variant(finding_pending(NULL, NULL), VARIANT_INSIDE_VIEW);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), RECOVERY);
 }
 
@@ -441,10 +441,10 @@ static void losing_yet_another_relay_alerts_again(void **state)
 static void a_failing_relay_that_starts_to_bounce_alerts_again(void **state)
 {
 	(void)state;
-	warning.detail = "deferred";
+	warning.canary = CANARY_DEFERRED;
 	warn(FINDING_RELAY_FAILS);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
-	warning.detail = "refused";
+	warning.canary = CANARY_REFUSED;
 	expect_one_more_alert();
 }
 
@@ -642,7 +642,7 @@ static void a_returning_relay_gets_time_for_its_next_probe(void **state)
 static void unclaimed_domains_alert_at_most_once_a_week(void **state)
 {
 	(void)state;
-	warning = (struct finding){.detail = "reported", .has_member = true, .domain = "0.test"};
+	warning = (struct finding){.variant = VARIANT_REPORTED, .has_member = true, .domain = "0.test"};
 	for (uint8_t day = 0; day <= 7; day++) {
 		warning.member[0] = day;
 		warning.domain[0]++;
@@ -654,7 +654,7 @@ static void unclaimed_domains_alert_at_most_once_a_week(void **state)
 	warn(FINDING_DOMAIN_UNCLAIMED); /* a domain that stays must not silence later ones forever */
 	assert_int_equal(run_after(7 * 86400 * 1000, JOB_OK), NOTHING);
 	assert_int_equal(run_after(DELAY_MS, JOB_OK), ALERT);
-	warning.detail = "queued"; /* mail that will expire is not subject to the limit */
+	warning.variant = VARIANT_NONE; /* queued mail that will expire is not subject to the limit */
 	expect_one_more_alert();
 }
 

@@ -11,7 +11,7 @@ static const struct finding whole = {.code = FINDING_NS_FAULTY,
         .domain = "domain",
         .pool = "pool",
         .host = "host",
-        .detail = "down"};
+        .variant = VARIANT_DOWN};
 
 static void findings_with_different_subjects_differ(void **state)
 {
@@ -39,7 +39,8 @@ static void a_diagnosis_explains_a_warning_only_with_the_same_detail(void **stat
 	assert_false(finding_explains(&bare, true, &whole) || finding_explains(&whole, true, &bare));
 	bare.detail = "expiring";
 	assert_false(finding_explains(&bare, true, &whole));
-	bare.detail = "down";
+	bare.detail = NULL;
+	bare.variant = VARIANT_DOWN;
 	assert_true(finding_explains(&bare, true, &whole) && finding_explains(&whole, true, &bare));
 }
 

@@ -559,25 +559,26 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 {
 	static const struct {
 		enum finding_code cause, warning;
-		const char *detail;
+		enum finding_variant variant;
+		enum canary_outcome canary;
 		bool is_explained;
 	} cases[] = {
-	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, "down", true},
-	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, "stale", false},
-	        {FINDING_RELAY_NOT_CONNECTED, FINDING_RELAY_FAILS, "refused", false},
-	        {FINDING_RELAY_NOT_CONNECTED, FINDING_MAIL_EXPIRED, NULL, false},
-	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "probe", true},
-	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, "port_blocked", false},
-	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, "queued", false},
-	        {FINDING_RELAYS_NOT_CONNECTED, FINDING_RELAY_WITHDRAWN, "deferred", true},
-	        {FINDING_RELAYS_NOT_CONNECTED, FINDING_RELAY_WITHDRAWN, "accepted", false},
-	        {FINDING_SMARTHOST_DOWN, FINDING_OUTBOUND_STUCK, "login", true},
-	        {FINDING_SPF_LACKS_EXIT, FINDING_OUTBOUND_DELAYED, "held", false},
-	        {FINDING_OFFLINE, FINDING_OUTBOUND_DELAYED, "held", false},
-	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, NULL, false},
-	        {FINDING_RELAY_FAILS, FINDING_MTA_DEFERS, "retries", false},
-	        {FINDING_MTA_DOWN, FINDING_MTA_DEFERS, "retries", true},
-	        {FINDING_MTA_DOWN, FINDING_MESSAGES_ON_HOLD, NULL, false},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, VARIANT_DOWN, 0, true},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_NS_FAULTY, 0, 0, false},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_RELAY_FAILS, 0, CANARY_REFUSED, false},
+	        {FINDING_RELAY_NOT_CONNECTED, FINDING_MAIL_EXPIRED, 0, 0, false},
+	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, VARIANT_PROBE, 0, true},
+	        {FINDING_RELAY_FAILS, FINDING_EXIT_FAILS, VARIANT_PORT_BLOCKED, 0, false},
+	        {FINDING_EXIT_FAILS, FINDING_OUTBOUND_STUCK, 0, 0, false},
+	        {FINDING_RELAYS_NOT_CONNECTED, FINDING_RELAY_WITHDRAWN, 0, CANARY_DEFERRED, true},
+	        {FINDING_RELAYS_NOT_CONNECTED, FINDING_RELAY_WITHDRAWN, 0, CANARY_ACCEPTED, false},
+	        {FINDING_SMARTHOST_DOWN, FINDING_OUTBOUND_STUCK, 0, 0, true},
+	        {FINDING_SPF_LACKS_EXIT, FINDING_OUTBOUND_DELAYED, VARIANT_HELD, 0, false},
+	        {FINDING_OFFLINE, FINDING_OUTBOUND_DELAYED, VARIANT_HELD, 0, false},
+	        {FINDING_OFFLINE, FINDING_MAIL_EXPIRING, 0, 0, false},
+	        {FINDING_RELAY_FAILS, FINDING_MTA_DEFERS, 0, 0, false},
+	        {FINDING_MTA_DOWN, FINDING_MTA_DEFERS, 0, 0, true},
+	        {FINDING_MTA_DOWN, FINDING_MESSAGES_ON_HOLD, 0, 0, false},
 	};
 	const uint8_t key[KEY_SIZE] = {1};
 
@@ -586,7 +587,8 @@ static void an_outage_explains_silence_but_not_wrong_answers_or_stranded_mail(vo
 		struct finding cause = finding_make(cases[i].cause, key, NULL);
 		struct finding warning = finding_make(cases[i].warning, key, NULL);
 
-		warning.detail = cases[i].detail;
+		warning.variant = cases[i].variant;
+		warning.canary = cases[i].canary;
 		assert_int_equal(finding_explains(&cause, true, &warning), cases[i].is_explained);
 	}
 }
