@@ -287,13 +287,6 @@ void rescue_server_close(struct rescue_server_session *session)
 	free(session);
 }
 
-void rescue_server_fini(struct rescue_server *server)
-{
-	free(server->digests);
-	free(server->relays);
-	*server = (struct rescue_server){.settings = NULL};
-}
-
 const struct friend *rescue_server_find_friend(const struct settings *settings, const struct address *source)
 {
 	for (unsigned i = 0; i < settings->friend_count; i++) {

@@ -60,9 +60,6 @@ struct rescue_server_step {
 	bool is_closed;                 /* close the connection after the reply */
 };
 
-/* Frees the state. Close all sessions first. */
-void rescue_server_fini(struct rescue_server *server);
-
 /* Marks `digest` as already copied, for example by an earlier run. */
 void rescue_server_add_digest(struct rescue_server *server, const struct rescue_digest *digest);
 

@@ -23,12 +23,6 @@ const char *refusal_cause_name(enum refusal_cause cause)
 	return names[cause];
 }
 
-void deferrals_fini(struct deferrals *deferrals)
-{
-	free(deferrals->entries);
-	*deferrals = (struct deferrals){.count = 0};
-}
-
 static int compare_ids(const void *a, const void *b)
 {
 	return memcmp(a, b, MESSAGE_ID_SIZE);

@@ -80,8 +80,6 @@ struct deferrals {
 	unsigned count;
 };
 
-void deferrals_fini(struct deferrals *deferrals);
-
 /* Checks the current recipient before contacting the server. OUTCOME_DELIVERED means proceed. */
 struct verdict verdict_before_recipient(const struct envelope *envelope);
 

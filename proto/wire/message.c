@@ -29,13 +29,10 @@ static const struct schema have_entry_schema = {SCHEMA(struct have_entry, have_e
 
 #define AS_LAYOUT(name, number, receiver, state, fields, list_entry) [number] = {fields, list_entry},
 
-static const struct layout {
-	struct schema fields;
-	const struct schema *list_entry; /* NULL: no list */
-} layouts[MESSAGE_TYPES] = {MESSAGES(AS_LAYOUT)};
+const struct message_layout message_layouts[MESSAGE_TYPES] = {MESSAGES(AS_LAYOUT)};
 
 /* Returns the number of values that the message's array has in every version. */
-static unsigned required_values(const struct layout *layout)
+static unsigned required_values(const struct message_layout *layout)
 {
 	return 1 + schema_count_required(&layout->fields) + (layout->list_entry != NULL);
 }
@@ -52,7 +49,7 @@ enum result message_read(struct bytes input, struct message *out)
 	TRY(reader.error);
 	if (!message_type_is_known(type))
 		return RESULT_UNKNOWN_FORMAT;
-	const struct layout *layout = &layouts[type];
+	const struct message_layout *layout = &message_layouts[type];
 
 	if (count < required_values(layout))
 		return RESULT_MALFORMED;
@@ -66,7 +63,7 @@ enum result message_read(struct bytes input, struct message *out)
 
 void message_write(struct buffer *out, const struct message *message)
 {
-	const struct layout *layout = &layouts[message->type];
+	const struct message_layout *layout = &message_layouts[message->type];
 
 	pack_array(out, required_values(layout) + schema_count_appended(&layout->fields, message));
 	pack_uint(out, message->type);
@@ -78,15 +75,5 @@ void message_write(struct buffer *out, const struct message *message)
 
 bool message_next_entry(enum message_type type, struct cursor *cursor, void *out)
 {
-	return list_next(cursor, layouts[type].list_entry, out);
-}
-
-const struct schema *message_schema(enum message_type type)
-{
-	return &layouts[type].fields;
-}
-
-const struct schema *message_list_schema(enum message_type type)
-{
-	return layouts[type].list_entry;
+	return list_next(cursor, message_layouts[type].list_entry, out);
 }

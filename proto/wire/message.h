@@ -218,6 +218,8 @@ void message_write(struct buffer *out, const struct message *message);
  */
 bool message_next_entry(enum message_type type, struct cursor *cursor, void *out);
 
-/* Return the schema for a type's fields, or for its list entries (NULL: no list). For tests. */
-const struct schema *message_schema(enum message_type type);
-const struct schema *message_list_schema(enum message_type type);
+/* How each type of message is encoded, from MESSAGES. */
+extern const struct message_layout {
+	struct schema fields;
+	const struct schema *list_entry; /* NULL: no list */
+} message_layouts[MESSAGE_TYPES];

@@ -118,7 +118,7 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	memcpy(plan.helo, client.helo, sizeof plan.helo);
 	result = run_exchange(transaction, &plan);
 	outcome = verdict_after_reply(&deferrals, 0, &facts).outcome;
-	deferrals_fini(&deferrals);
+	free(deferrals.entries);
 
 	INVARIANT(
 	        outcome != OUTCOME_DELIVERED || result.step == (plan.has_message ? STEP_MESSAGE : STEP_RCPT));

@@ -8,6 +8,7 @@
 #include "cli/paste.h"
 #include "cli/since.h"
 #include "proto/util/reason.h"
+#include "proto/wire/record.h"
 #include "store/current_address.h"
 #include "store/identity.h"
 #include "store/ingress_relays.h"
@@ -33,13 +34,14 @@ static bool take_job(struct bytes *input, enum job *type)
 /* A decoded request must survive a copy and a round trip through a printable line. */
 static void check_request(const struct job_request *request)
 {
-	struct job_request copy, again = {.type = request->type};
+	const struct schema *schema = job_types[request->type].request.schema;
+	struct job_request copy = *request, again = {.type = request->type};
 
-	job_request_copy(&copy, request);
+	record_copy(schema, job_request_record(&copy), job_request_record(request));
 	char *line = codec_encode_request(&copy);
 
 	INVARIANT(fuzz_is_printable(line, "\n") && codec_decode_request(text_bytes(line), &again));
-	INVARIANT(job_request_equal(request, &again));
+	INVARIANT(record_equal(schema, job_request_record(request), job_request_record(&again)));
 	job_request_fini(&again);
 	job_request_fini(&copy);
 	free(line);
@@ -47,14 +49,15 @@ static void check_request(const struct job_request *request)
 
 static void check_result(const struct job_result *result)
 {
-	struct job_result copy, again = {.type = result->type};
+	const struct schema *schema = job_types[result->type].result.schema;
+	struct job_result copy = *result, again = {.type = result->type};
 
-	job_result_copy(&copy, result);
+	record_copy(schema, job_result_record(&copy), job_result_record(result));
 	char *line = codec_encode_result(&copy);
 
 	codec_decode_result(text_bytes(line), &again);
 	INVARIANT(fuzz_is_printable(line, "\n") && again.error == JOB_OK && again.rejected == 0);
-	INVARIANT(job_result_equal(result, &again));
+	INVARIANT(record_equal(schema, job_result_record(result), job_result_record(&again)));
 	job_result_fini(&again);
 	job_result_fini(&copy);
 	free(line);

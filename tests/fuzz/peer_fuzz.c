@@ -68,9 +68,9 @@ static void fuzz_message(struct bytes input)
 {
 	struct message message;
 
-	if (message_read(input, &message) != RESULT_OK || message_list_schema(message.type) == NULL)
+	if (message_read(input, &message) != RESULT_OK || message_layouts[message.type].list_entry == NULL)
 		return;
-	const struct schema *schema = message_list_schema(message.type);
+	const struct schema *schema = message_layouts[message.type].list_entry;
 	struct cursor list = cursor_of(message.list);
 	void *entry = allocate(1, schema->size);
 

@@ -57,7 +57,8 @@ void fuzz_rescue_server(struct bytes input)
 
 	while (input.length > 0)
 		run_connection(&rescue_server, fuzz_take_section(&input), &now_ms);
-	rescue_server_fini(&rescue_server);
+	free(rescue_server.digests);
+	free(rescue_server.relays);
 	free(recipient);
 }
 

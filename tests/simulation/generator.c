@@ -452,9 +452,9 @@ void generator_write_message(struct generator *generator, struct buffer *out)
 {
 	struct world *world = generator->world;
 	struct message message = {.type = (enum message_type)(1 + random_index(world, MESSAGE_TYPES - 1))};
-	const struct schema *entry_schema = message_list_schema(message.type);
+	const struct schema *entry_schema = message_layouts[message.type].list_entry;
 
-	fill_record(generator, message_schema(message.type), &message);
+	fill_record(generator, &message_layouts[message.type].fields, &message);
 	if (entry_schema != NULL) {
 		uint8_t *entries;
 

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "proto/wire/record.h"
 #include "store/job_codec.h"
 
 #define KEY "'aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq'"
@@ -84,7 +85,9 @@ static void a_copy_of_a_request_encodes_to_the_same_text(void **state)
 		char *text;
 
 		assert_true(codec_decode_request(json(requests[i].text), &request));
-		job_request_copy(&copy, &request);
+		copy = request;
+		record_copy(job_types[copy.type].request.schema, job_request_record(&copy),
+		        job_request_record(&request));
 		job_request_fini(&request);
 		text = codec_encode_request(&copy);
 		assert_true(bytes_equal(text_bytes(text), json(requests[i].text)));
@@ -102,7 +105,10 @@ static void requests_are_equal_only_if_all_fields_are(void **state)
 
 			codec_decode_request(json(requests[i].text), &a);
 			codec_decode_request(json(requests[k].text), &b);
-			assert_int_equal(job_request_equal(&a, &b), i == k);
+			if (a.type == b.type)
+				assert_int_equal(record_equal(job_types[a.type].request.schema,
+				                         job_request_record(&a), job_request_record(&b)),
+				        i == k);
 			job_request_fini(&a);
 			job_request_fini(&b);
 		}

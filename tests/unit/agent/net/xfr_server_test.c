@@ -14,6 +14,7 @@
 #include "agent/net/xfr_server.h"
 #include "agent/net/zone_rr.h"
 #include "agent/net/zone_signer.h"
+#include "proto/wire/record.h"
 #include "tests/unit/support/loop.h"
 
 enum { CONNECTIONS_MAX = 64, TICK_MS = 2000, MINUTE_TICKS = 30, JOBS_KEPT = 64, NO_RESPONSE = -1 };
@@ -67,7 +68,11 @@ void __wrap_job_runner_start(struct job_runner *runner, const struct job_request
 	(void)runner;
 	assert_true(rig.job_count < JOBS_KEPT);
 	rig.jobs[rig.job_count] = (struct started_job){.id = id, .done = done, .context = context};
-	job_request_copy(&rig.jobs[rig.job_count++].request, request);
+	struct job_request *copy = &rig.jobs[rig.job_count++].request;
+
+	*copy = *request;
+	record_copy(
+	        job_types[copy->type].request.schema, job_request_record(copy), job_request_record(request));
 }
 
 static void on_done(void *context, uint64_t id, const char *reason)

@@ -30,7 +30,9 @@ static unsigned copy_count;
 static int set_up(void **state)
 {
 	(void)state;
-	rescue_server_fini(&rescue_server);
+	free(rescue_server.digests);
+	free(rescue_server.relays);
+	rescue_server = (struct rescue_server){.settings = NULL};
 	rescue_server.settings = &settings;
 	copy_count = 0;
 	return 0;

@@ -4,6 +4,8 @@
  */
 #include "tests/unit/support/unit.h"
 
+#include <stdlib.h>
+
 #include "proto/ingress/verdict.h"
 
 enum { HOUR_MS = 3600000 };
@@ -31,6 +33,12 @@ static enum outcome deferred_at(int64_t hour, const struct envelope *envelope, e
 	const struct verdict_facts facts = {relay, envelope, &deferral, true, postmaster};
 
 	return verdict_after_reply(&deferrals, hour * HOUR_MS, &facts).outcome;
+}
+
+static void forget_deferrals(void)
+{
+	free(deferrals.entries);
+	deferrals = (struct deferrals){.count = 0};
 }
 
 /* SPEC 9.6 */
@@ -64,7 +72,7 @@ static void deferral_limit_requires_queued_mail_and_working_postmaster(void **st
 	for (int64_t hour = 31; hour < 31 + 24; hour++)
 		assert_int_equal(deferred_at(hour, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
 	assert_int_equal(deferred_at(31 + 24, &queued, POSTMASTER_ACCEPTED), OUTCOME_QUARANTINED);
-	deferrals_fini(&deferrals);
+	forget_deferrals();
 }
 
 static void deferral_timer_resets_after_outage(void **state)
@@ -72,7 +80,7 @@ static void deferral_timer_resets_after_outage(void **state)
 	(void)state;
 	deferred_at(1, &queued, POSTMASTER_ACCEPTED);
 	assert_int_equal(deferred_at(49, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
-	deferrals_fini(&deferrals);
+	forget_deferrals();
 }
 
 static void expect_local_answer(struct verdict verdict, enum outcome outcome, enum answer answer)

@@ -81,7 +81,7 @@ static void reads_each_vector_and_rejects_truncations(void **state)
 
 		assert_int_equal(message_read(wire, &message), RESULT_OK);
 		assert_int_equal(message.type, type);
-		assert_int_equal(message.list.length > 0, message_list_schema(type) != NULL);
+		assert_int_equal(message.list.length > 0, message_layouts[type].list_entry != NULL);
 		for (size_t length = 0; length < wire.length; length++)
 			assert_int_equal(
 			        message_read(bytes_of(wire.data, length), &message), RESULT_TRUNCATED);
