@@ -25,11 +25,10 @@ struct dial_target {
 	int64_t since_ms;   /* when the session came up or the failures began (monotonic) */
 	/* The friend counts as connected until this time (monotonic); NEVER_MS while a session is up. */
 	int64_t connected_until_ms;
-	bool is_new;                 /* added by a reload, rather than at startup */
-	unsigned failures;           /* failed attempts since the last session */
-	enum disconnect error;       /* latest failure; DISCONNECT_NONE if connected or not tried */
-	uint32_t errors_seen;        /* errors since the last session, as bits (1 << error) */
-	uint8_t other_key[KEY_SIZE]; /* the key presented, if DISCONNECT_WRONG_KEY */
+	bool is_new;           /* added by a reload, rather than at startup */
+	unsigned failures;     /* failed attempts since the last session */
+	enum disconnect error; /* latest failure; DISCONNECT_NONE if connected or not tried */
+	uint32_t errors_seen;  /* errors since the last session, as bits (1 << error) */
 };
 
 /* Zero-initialize before use. */

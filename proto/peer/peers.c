@@ -426,19 +426,14 @@ static bool establish(struct peers *peers, struct context *ctx, struct peer *pee
  */
 static bool on_authenticated(struct peers *peers, struct context *ctx, struct peer *peer)
 {
-	struct dial_target *target = dialer_find(&peers->dialer, peer->key);
-
 	if (!peer->is_outgoing) {
 		memcpy(peer->key, peer->session.peer_key, KEY_SIZE);
 		if (friend_removals_take_farewell(&peers->friend_removals, ctx, peer->key))
 			peer_send(peer, ctx, &(struct message){.type = MESSAGE_FAREWELL});
 		return establish(peers, ctx, peer);
 	}
-	if (by_key(peer->key, peer->session.peer_key) != 0) {
-		if (target != NULL)
-			memcpy(target->other_key, peer->session.peer_key, KEY_SIZE);
+	if (by_key(peer->key, peer->session.peer_key) != 0)
 		close_peer(peers, ctx, peer, DISCONNECT_WRONG_KEY);
-	}
 	return false;
 }
 

@@ -121,7 +121,6 @@ static void store_queued(
 	        sorted_dedupe(report->queued, report->queued_count, sizeof *report->queued, by_name);
 	report->lifetime_s = message->lifetime_s;
 	report->is_home_failing = message->is_home_failing;
-	report->quota = (struct queue_quota){message->quota_messages, message->quota_mib};
 	report->queued_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 

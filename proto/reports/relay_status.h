@@ -31,9 +31,8 @@ struct relay_report {
 
 	struct queue_stats *queued; /* sorted; a `count` of 0 describes a failed probe of our home */
 	unsigned queued_count;
-	uint64_t lifetime_s;      /* the relay's queue lifetime; 0 if unknown */
-	struct queue_quota quota; /* the relay's limit on our queued mail */
-	bool is_home_failing;     /* its probes of our home fail */
+	uint64_t lifetime_s;  /* the relay's queue lifetime; 0 if unknown */
+	bool is_home_failing; /* its probes of our home fail */
 	int64_t queued_expires_ms;
 
 	int64_t lost_s;         /* when the relay found its queue deleted, by its own clock */

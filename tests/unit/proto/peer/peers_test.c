@@ -137,7 +137,6 @@ static void wrong_key_at_friend_address_gets_no_session(void **state)
 	cas->person.card.vpn = bea->person.card.vpn;
 	network_run(5000);
 	assert_int_equal(target(ana, bea)->error, DISCONNECT_WRONG_KEY);
-	assert_memory_equal(target(ana, bea)->other_key, cas->person.key, KEY_SIZE);
 	assert_int_equal(cas->core->peers.unknown_peer_count, 0); /* cas never learned who dialed */
 }
 

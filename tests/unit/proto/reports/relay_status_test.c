@@ -46,7 +46,6 @@ static void stores_a_relays_report_as_typed_and_sanitized_values(void **state)
 	assert_int_equal(
 	        relay_status_accepts(&rig.core->relay_status, luz.key, "ana.test"), ACCEPT_OVER_QUOTA);
 	assert_int_equal(report->refusal_count, 1);
-	assert_int_equal(report->quota.messages, 7);
 	assert_int_equal(report->queued[0].count, 7);
 	assert_int_equal(report->queued[0].deferral, DEFERRAL_NONE);
 	assert_string_equal(report->queued[0].reason.text, "451??[2J");
