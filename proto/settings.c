@@ -56,7 +56,11 @@ const struct friend *settings_friend(const struct settings *settings, const uint
 
 const struct former_friend *settings_former(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
-	return sorted_find(settings->former, settings->former_count, sizeof *settings->former, key, by_key);
+	for (unsigned i = 0; i < settings->former_count; i++) {
+		if (memcmp(settings->former[i].friend.key, key, KEY_SIZE) == 0)
+			return &settings->former[i];
+	}
+	return NULL;
 }
 
 const struct friend *settings_friend_or_former(const struct settings *settings, const uint8_t key[KEY_SIZE])

@@ -31,6 +31,16 @@ static void copy_sorts_lists_for_lookup(void **state)
 	settings_destroy(NULL);
 }
 
+static void finds_former_friends_in_the_order_of_the_file(void **state)
+{
+	const struct former_friend former[] = {{.friend.key = {3}}, {.friend.key = {1}}};
+	const struct settings settings = {.former = former, .former_count = 2};
+
+	(void)state;
+	assert_ptr_equal(settings_former(&settings, former[0].friend.key), &former[0]);
+	assert_ptr_equal(settings_former(&settings, former[1].friend.key), &former[1]);
+}
+
 static void quota_precedence_is_friend_then_global_then_default(void **state)
 {
 	const struct friend friends[] = {{.key = {1}, .queue_quota = {7, 8}}, {.key = {2}}};
@@ -71,5 +81,6 @@ static void a_members_name_is_a_key16_directly_below_a_pool(void **state)
 	assert_false(settings_member_name(&settings, "mx.a.example", key16));
 }
 
-UNIT_MAIN(T(copy_sorts_lists_for_lookup), T(quota_precedence_is_friend_then_global_then_default),
-        T(test_networks_count_as_public), T(a_members_name_is_a_key16_directly_below_a_pool))
+UNIT_MAIN(T(copy_sorts_lists_for_lookup), T(finds_former_friends_in_the_order_of_the_file),
+        T(quota_precedence_is_friend_then_global_then_default), T(test_networks_count_as_public),
+        T(a_members_name_is_a_key16_directly_below_a_pool))
