@@ -59,12 +59,6 @@ bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
  */
 const struct friend *read_friend(const struct config *config, const char *typed);
 
-/*
- * Returns the friend with this key, or NULL. Unlike settings_friend(), it works on the unsorted lists of a
- * struct config.
- */
-const struct friend *friend_by_key(const struct settings *settings, const uint8_t key[KEY_SIZE]);
-
 /* Finds a former friend by key prefix or name (the most recently removed wins). Returns NULL if none. */
 const struct former_friend *former_friend_by_name(const struct settings *settings, const char *typed);
 

@@ -260,7 +260,7 @@ enum exit_status command_friend_deny(struct cli *cli)
 static enum exit_status check_identity(
         const struct settings *settings, const struct keyline *line, const uint8_t own_key[KEY_SIZE])
 {
-	const struct friend *same_key = friend_by_key(settings, line->key);
+	const struct friend *same_key = config_friend(settings, line->key);
 	char remedy[512];
 
 	if (memcmp(own_key, line->key, KEY_SIZE) == 0)
@@ -335,7 +335,7 @@ static void warn_of_separate_vpns(const struct edit *edit, const struct keyline 
 static enum exit_status add_friend(struct edit *edit, const struct keyline *line,
         const uint8_t own_key[KEY_SIZE], enum reply consent, bool may_ask)
 {
-	const struct friend *known = friend_by_key(&edit->config.settings, line->key);
+	const struct friend *known = config_friend(&edit->config.settings, line->key);
 	struct friend friend = {.endpoint = {line->address, line->port}, .vpn_hosts = line->hosts};
 	bool has_no_mail = edit->config.settings.relay && edit->config.settings.domain_count == 0;
 	bool is_open_question = consent == REPLY_NONE && known == NULL && may_ask;
@@ -460,7 +460,7 @@ enum exit_status command_friend_add(struct cli *cli)
 		        line.name);
 		vpn_print_key_line(cli, &edit.config, own_key);
 	} else if (status == EXIT_OK && !has_requested_friendship &&
-	           friend_by_key(&edit.config.settings, line.key) == NULL) {
+	           config_friend(&edit.config.settings, line.key) == NULL) {
 		print(_("%s will see your friend request in \"{remote}meshctl status\", along with your "
 		        "key:\n"
 		        "  %s\n"),

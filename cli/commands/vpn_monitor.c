@@ -143,7 +143,7 @@ static void remove_link(const struct cli *cli, const uint8_t key[KEY_SIZE])
 	if (!config_directory_open(cli, &directory))
 		return;
 	if (config_load_effective(&cli->paths, CONFIG_FOR_ROOT, &config, &error) != CONFIG_FROM_NOWHERE &&
-	        friend_by_key(&config.settings, key) == NULL)
+	        config_friend(&config.settings, key) == NULL)
 		vpn_remove_peer(cli, &config, key);
 	config_fini(&config);
 	config_directory_close(&directory);

@@ -91,15 +91,9 @@ static bool parse_friend_fields(struct parser *p, unsigned count, struct friend 
 /* Looks up `key` among the friends and former friends parsed so far. Returns NULL if not found. */
 static const struct friend *find_listed(const struct settings *settings, const uint8_t key[KEY_SIZE])
 {
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (memcmp(settings->friends[i].key, key, KEY_SIZE) == 0)
-			return &settings->friends[i];
-	}
-	for (unsigned i = 0; i < settings->former_count; i++) {
-		if (memcmp(settings->former[i].friend.key, key, KEY_SIZE) == 0)
-			return &settings->former[i].friend;
-	}
-	return NULL;
+	const struct former_friend *former = settings_former(settings, key);
+
+	return former != NULL ? &former->friend : config_friend(settings, key);
 }
 
 static bool check_key_is_new(struct parser *p, const struct friend *friend)
@@ -144,15 +138,6 @@ static bool parse_friend_line(struct parser *p)
 	return true;
 }
 
-static bool has_static_route(const struct settings *settings, const char *domain)
-{
-	for (unsigned i = 0; i < settings->static_route_count; i++) {
-		if (is(settings->static_routes[i].domain.text, domain))
-			return true;
-	}
-	return false;
-}
-
 static bool add_static_route(struct parser *p, const struct domain_name *domain)
 {
 	struct settings *settings = p->settings;
@@ -176,7 +161,7 @@ static bool parse_domain_line(struct parser *p)
 
 	if (!parse_domain(p, p->fields[0], &domain))
 		return false;
-	if (has_static_route(settings, domain.text))
+	if (config_static_route(settings, domain.text) != NULL)
 		return reject(p, CONFIG_DUPLICATE, domain.text);
 	if (p->field_count > 1)
 		return add_static_route(p, &domain);
@@ -273,13 +258,11 @@ static bool parse_file(struct parser *p, enum config_file file, const char *text
 static bool assign_quota(struct parser *p, const struct named_quota *named)
 {
 	const struct settings *settings = p->settings;
-	struct friend *friends = unconst(settings->friends);
+	struct friend *friend = unconst(settings_friend_named(settings, named->name));
 
-	for (unsigned i = 0; i < settings->friend_count; i++) {
-		if (&friends[i] == settings_friend_named(settings, named->name)) {
-			friends[i].queue_quota = named->quota;
-			return true;
-		}
+	if (friend != NULL) {
+		friend->queue_quota = named->quota;
+		return true;
 	}
 	for (unsigned i = 0; i < settings->blocked_count; i++) {
 		if (member_name_equal(settings->blocked[i].name, named->name))
