@@ -71,10 +71,8 @@ bool config_directory_open(const struct cli *cli, struct config_directory *out)
 
 void config_directory_close(struct config_directory *directory)
 {
-	if (directory->lock >= 0)
-		close(directory->lock);
-	if (directory->fd >= 0)
-		close(directory->fd);
+	close_if_open(directory->lock);
+	close_if_open(directory->fd);
 	*directory = (struct config_directory){.fd = -1, .lock = -1};
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "proto/util/assert.h"
+#include "store/file.h"
 
 enum { RESPONSE_SIZE_MAX = 128 * 1024 * 1024 }; /* a `members` response can cover 64 MiB of cards */
 
@@ -22,7 +23,7 @@ static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	struct timeval timeout = {.tv_sec = timeout_s};
 	int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", paths->run);
-	int fd, error;
+	int fd;
 
 	if (length < 0 || (size_t)length >= sizeof address.sun_path) {
 		errno = ENAMETOOLONG;
@@ -37,9 +38,7 @@ static int connect_to_meshd(const struct paths *paths, unsigned timeout_s)
 		if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
 			return fd;
 	} while (errno == EINTR);
-	error = errno;
-	close(fd);
-	errno = error;
+	close_if_open(fd);
 	return -1;
 }
 

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "store/file.h"
 #include "store/lines.h"
@@ -22,18 +21,13 @@ void current_address_save(const struct paths *paths, const struct settings *sett
 
 	if (settings->public_source == ADDRESS_FIXED)
 		return;
-	int directory = open(paths->run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (directory < 0)
-		return;
-	char *old = file_read_at(directory, file_name);
+	char *old = file_read_at(AT_FDCWD, path_join(paths->run, file_name).text);
 
 	snprintf(text, sizeof text, "%s %s\n", text_of(&settings->public4).text,
 	        text_of(&settings->public6).text);
 	if (old == NULL || strcmp(old, text) != 0)
-		file_replace(directory, file_name, text, FILE_ACCESS(0644));
+		file_replace_in(paths->run, file_name, text, 0644);
 	free(old);
-	close(directory);
 }
 
 void current_address_load(const struct paths *paths, struct settings *settings)

@@ -111,8 +111,7 @@ void event_history_add(struct event_history *history, json_t *event)
 		history->is_file_damaged = true;
 	else if (++history->file_lines > 2 * EVENT_HISTORY_MAX || history->is_file_damaged)
 		history->is_file_damaged = !rewrite(history, directory);
-	if (directory >= 0)
-		close(directory);
+	close_if_open(directory);
 	json_decref(event);
 }
 

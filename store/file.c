@@ -85,6 +85,15 @@ bool file_write_all(int fd, struct bytes data)
 	return true;
 }
 
+void close_if_open(int fd)
+{
+	int error = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = error;
+}
+
 bool file_replace(int directory, const char *name, const char *text, struct file_access access)
 {
 	char temporary[NAME_MAX + 1];
@@ -107,6 +116,15 @@ bool file_replace(int directory, const char *name, const char *text, struct file
 	if (!is_done)
 		unlinkat(directory, temporary, 0);
 	errno = error;
+	return is_done;
+}
+
+bool file_replace_in(const char *directory, const char *name, const char *text, mode_t mode)
+{
+	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_done = fd >= 0 && file_replace(fd, name, text, FILE_ACCESS(mode));
+
+	close_if_open(fd);
 	return is_done;
 }
 

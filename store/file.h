@@ -36,11 +36,17 @@ char *file_read_at(int directory, const char *name);
 /* Writes all of `data` to a blocking descriptor. */
 bool file_write_all(int fd, struct bytes data);
 
+/* Closes `fd` unless it is negative. Preserves errno, so that it can clean up after a failure. */
+void close_if_open(int fd);
+
 /*
  * Atomically creates or replaces a file in an open directory, using ".NAME.new", fsync() and rename(). Does
  * not follow symbolic links. The caller must exclude other writers.
  */
 bool file_replace(int directory, const char *name, const char *text, struct file_access access);
+
+/* Like file_replace(), given the path of the directory. The file belongs to the current user. */
+bool file_replace_in(const char *directory, const char *name, const char *text, mode_t mode);
 
 /*
  * Overwrites a file in place, which works on a full disk if the text fits in the allocated blocks. Not

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/helo_name.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "store/file.h"
 #include "store/local_addresses.h"
@@ -26,15 +24,9 @@ struct domain_name helo_name_load(const struct paths *paths)
 bool helo_name_save(const struct paths *paths, const char *name)
 {
 	char line[DOMAIN_LENGTH_MAX + sizeof "\n"];
-	int directory = open(paths->var, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool is_saved;
 
-	if (directory < 0)
-		return false;
 	snprintf(line, sizeof line, "%s\n", name);
-	is_saved = file_replace(directory, file_name, line, FILE_ACCESS(0644));
-	close(directory);
-	return is_saved;
+	return file_replace_in(paths->var, file_name, line, 0644);
 }
 
 /* Returns the public address, falling back to the default route's source address, then the VPN address. */

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "store/file.h"
 #include "store/paths.h"
@@ -31,14 +30,11 @@ bool json_file_write_record(
         const char *directory, const char *name, const struct schema *schema, const void *record, mode_t mode)
 {
 	char *text = record_to_json(schema, record);
-	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool is_written = fd >= 0 && file_replace(fd, name, text, FILE_ACCESS(mode));
+	bool is_written = file_replace_in(directory, name, text, mode);
 	int error = errno;
 
-	if (fd >= 0 && !is_written && error == ENOSPC)
-		is_written = file_overwrite(fd, name, text);
-	if (fd >= 0)
-		close(fd);
+	if (!is_written && error == ENOSPC)
+		is_written = file_overwrite(AT_FDCWD, path_join(directory, name).text, text);
 	free(text);
 	errno = error;
 	return is_written;

@@ -14,6 +14,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "store/file.h"
 
 enum { STANDARD_FILES = 3 };
 
@@ -36,10 +37,8 @@ static void on_handle_closed(uv_handle_t *handle)
 
 	if (--process->open_handles > 0)
 		return;
-	for (int i = 0; i < STANDARD_FILES; i++) {
-		if (process->files[i] >= 0)
-			close(process->files[i]);
-	}
+	for (int i = 0; i < STANDARD_FILES; i++)
+		close_if_open(process->files[i]);
 	free(process->result.output);
 	free(process);
 }
@@ -250,8 +249,7 @@ static void fill_standard_files(void)
 	do
 		file = open("/dev/null", O_RDWR);
 	while (file >= 0 && file < STANDARD_FILES);
-	if (file >= 0)
-		close(file);
+	close_if_open(file);
 }
 
 bool process_run(const struct process_options *options, struct process_result *result)
@@ -285,8 +283,7 @@ pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket)
 	process.files[STDIN_FILENO] = process.files[STDOUT_FILENO] = ends[1];
 	process.files[STDERR_FILENO] = inherits_stderr ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
 	error = spawn(&process, &(struct process_options){.argv = argv});
-	if (process.files[STDERR_FILENO] >= 0)
-		close(process.files[STDERR_FILENO]);
+	close_if_open(process.files[STDERR_FILENO]);
 	close(ends[1]);
 	if (error != 0) {
 		close(ends[0]);

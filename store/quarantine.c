@@ -125,22 +125,17 @@ static bool sync_directory(const char *path)
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	bool is_synced = fd >= 0 && fsync(fd) == 0;
 
-	if (fd >= 0)
-		close(fd);
+	close_if_open(fd);
 	return is_synced;
 }
 
 bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope)
 {
-	int directory = open(path_in(paths, "envelopes", "").text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
 	size_t length;
 	char *text;
-	int error;
 
-	if (directory < 0)
-		return false;
 	for (unsigned i = 0; i < envelope.count; i++) {
 		char *line = record_to_json(&message_record_schema, &envelope.records[i]);
 
@@ -148,11 +143,9 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 		free(line);
 	}
 	text = (char *)buffer_take_text(&lines, &length);
-	is_written = file_replace(directory, envelope.records[0].id, text, FILE_ACCESS(0600));
-	error = errno;
-	free(text);
-	close(directory);
-	errno = error;
+	is_written =
+	        file_replace_in(path_in(paths, "envelopes", "").text, envelope.records[0].id, text, 0600);
+	free(text); /* free() preserves errno */
 	return is_written;
 }
 
@@ -231,8 +224,7 @@ void quarantine_read_subject(const struct paths *paths, const char *id, char out
 	int fd = quarantine_open_message(paths, id);
 	ssize_t length = fd >= 0 ? read(fd, start, sizeof start) : 0;
 
-	if (fd >= 0)
-		close(fd);
+	close_if_open(fd);
 	subject_extract(bytes_of(start, length > 0 ? (size_t)length : 0), out);
 }
 

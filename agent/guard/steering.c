@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/guard/steering.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/bpf.h>
 #include <stddef.h>
@@ -12,6 +11,7 @@
 
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
+#include "store/file.h"
 
 /* Without steering, each lookup picks one of two sockets at random: a 1 in 65,536 chance of a false pass. */
 enum { TEST_LOOKUPS = 16 };
@@ -88,16 +88,6 @@ static int load_program(int map_fd)
 
 /* --- Map and link --- */
 
-/* Closes `fd` unless it is -1. Keeps errno. */
-static void release(int fd)
-{
-	int error = errno;
-
-	if (fd >= 0)
-		close(fd);
-	errno = error;
-}
-
 /* Stores a family's socket in the map, or deletes its entry if `socket_fd` is -1. */
 static void put_socket(int map_fd, uint32_t family, int socket_fd)
 {
@@ -139,7 +129,7 @@ static int attach(int program_fd)
 	attributes.link_create.target_fd = (uint32_t)network_fd;
 	attributes.link_create.attach_type = BPF_SK_LOOKUP;
 	link_fd = bpf(BPF_LINK_CREATE, &attributes);
-	release(network_fd);
+	close_if_open(network_fd);
 	return link_fd;
 }
 
@@ -162,7 +152,7 @@ bool steering_set(struct steering *steering, const int sockets[FAMILIES])
 		int program_fd = load_program(steering->map_fd);
 
 		steering->link_fd = program_fd >= 0 ? attach(program_fd) : -1;
-		release(program_fd); /* the link holds a reference */
+		close_if_open(program_fd); /* the link holds a reference */
 	}
 	return steering->link_fd >= 0;
 }
@@ -190,7 +180,7 @@ bool steering_works(const struct steering *steering)
 
 void steering_close(struct steering *steering)
 {
-	release(steering->link_fd);
-	release(steering->map_fd);
+	close_if_open(steering->link_fd);
+	close_if_open(steering->map_fd);
 	*steering = NO_STEERING;
 }

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <poll.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "agent/net/sockaddr.h"
+#include "store/file.h"
 
 int64_t blocking_now_ms(void)
 {
@@ -33,8 +33,7 @@ bool blocking_wait(int socket_fd, short events, int64_t deadline_ms)
 	return false;
 }
 
-/* Returns 0 or an errno. */
-static int connect_socket(
+static bool connect_socket(
         int socket_fd, const struct address *from, const struct sockaddr_storage *to, int64_t deadline_ms)
 {
 	struct sockaddr_storage source;
@@ -44,28 +43,25 @@ static int connect_socket(
 	if (from != NULL) {
 		sockaddr_of(from, 0, &source);
 		if (bind(socket_fd, (struct sockaddr *)&source, sizeof source) != 0)
-			return errno;
+			return false;
 	}
 	if (connect(socket_fd, (const struct sockaddr *)to, sizeof *to) == 0)
-		return 0;
+		return true;
 	if (errno != EINPROGRESS || !blocking_wait(socket_fd, POLLOUT, deadline_ms) ||
 	        getsockopt(socket_fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0)
-		return errno;
-	return error;
+		return false;
+	errno = error;
+	return error == 0;
 }
 
 static int open_socket(
         int type, const struct address *from, const struct sockaddr_storage *to, int64_t deadline_ms)
 {
-	int socket_fd = socket(to->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
+	int socket_fd = socket(to->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	if (socket_fd < 0)
-		return -1;
-	error = connect_socket(socket_fd, from, to, deadline_ms);
-	if (error == 0)
+	if (socket_fd >= 0 && connect_socket(socket_fd, from, to, deadline_ms))
 		return socket_fd;
-	close(socket_fd);
-	errno = error;
+	close_if_open(socket_fd);
 	return -1;
 }
 

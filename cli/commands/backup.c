@@ -395,8 +395,7 @@ static bool attach_terminal(const struct cli *cli)
 	int terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC);
 	bool is_attached = terminal >= 0 && dup2(terminal, STDIN_FILENO) >= 0;
 
-	if (terminal >= 0)
-		close(terminal);
+	close_if_open(terminal);
 	return is_attached;
 }
 

@@ -151,11 +151,9 @@ static bool open_parent(struct maildir *maildir)
 		if (*rest == '\0')
 			return true;
 		int child = open_directory(maildir->parent, maildir->name, O_PATH);
-		int error = child < 0 ? errno : 0;
 
-		close(maildir->parent);
+		close_if_open(maildir->parent);
 		maildir->parent = child;
-		errno = error;
 	}
 	return false;
 }
@@ -201,12 +199,9 @@ void maildir_close(struct maildir *maildir)
 			unlinkat(maildir->directory, folders[i], AT_REMOVEDIR);
 		unlinkat(maildir->parent, maildir->name, AT_REMOVEDIR);
 	}
-	if (maildir->parent >= 0)
-		close(maildir->parent);
-	if (maildir->index >= 0)
-		close(maildir->index);
-	if (maildir->directory >= 0)
-		close(maildir->directory);
+	close_if_open(maildir->parent);
+	close_if_open(maildir->index);
+	close_if_open(maildir->directory);
 	free(maildir->name);
 	free(maildir->digests);
 }

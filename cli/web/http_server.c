@@ -9,6 +9,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "store/file.h"
 
 enum {
 	CONNECTIONS_MAX = 64,
@@ -39,7 +40,7 @@ int http_listen(uint16_t *port)
 	};
 	socklen_t length = sizeof address;
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int on = 1, error;
+	int on = 1;
 
 	if (fd < 0)
 		return -1;
@@ -49,9 +50,7 @@ int http_listen(uint16_t *port)
 		*port = ntohs(address.sin_port);
 		return fd;
 	}
-	error = errno;
-	close(fd);
-	errno = error;
+	close_if_open(fd);
 	return -1;
 }
 

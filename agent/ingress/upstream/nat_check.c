@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/ingress/upstream/nat_check.h"
 
-#include <unistd.h>
-
 #include "agent/ingress/upstream/transparent.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 #include "proto/upstream/upstream_addr.h"
+#include "store/file.h"
 
 /* Returns true if a datagram from `client` to this machine arrives with another source address. */
 static bool rewrites_datagram(const struct address *client)
@@ -24,10 +23,8 @@ static bool rewrites_datagram(const struct address *client)
 	                   recvfrom(receiver, &byte, 1, 0, (struct sockaddr *)&source, &source_length) == 1 &&
 	                   sockaddr_address(&source, &seen.address, &seen.port) == RESULT_OK;
 
-	if (sender >= 0)
-		close(sender);
-	if (receiver >= 0)
-		close(receiver);
+	close_if_open(sender);
+	close_if_open(receiver);
 	return has_arrived && address_compare(&seen.address, client) != 0;
 }
 

@@ -10,6 +10,7 @@
 
 #include "agent/net/sockaddr.h"
 #include "proto/util/alloc.h"
+#include "store/file.h"
 
 enum { PORT_COUNT = TRANSPARENT_PORT_LAST - TRANSPARENT_PORT_FIRST + 1 };
 
@@ -64,12 +65,9 @@ static bool replies_stay_local(const struct address *client, uint16_t server_por
 	return is_local;
 }
 
-static int close_keeping_errno(int fd)
+static int abandon(int fd)
 {
-	int error = errno;
-
-	close(fd);
-	errno = error;
+	close_if_open(fd);
 	return -1;
 }
 
@@ -87,7 +85,7 @@ int transparent_open(int type, const struct address *source, uint16_t port)
 	if (setsockopt(fd, level, option, &(int){1}, sizeof(int)) != 0 ||
 	        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0 ||
 	        bind(fd, (struct sockaddr *)&address, sizeof address) != 0)
-		return close_keeping_errno(fd);
+		return abandon(fd);
 	return fd;
 }
 
@@ -110,7 +108,7 @@ static int start_connect(int fd, const struct address *server, uint16_t port)
 	sockaddr_of(server, port, &target);
 	if (fd < 0 || connect(fd, (struct sockaddr *)&target, sizeof target) == 0 || errno == EINPROGRESS)
 		return fd;
-	return close_keeping_errno(fd);
+	return abandon(fd);
 }
 
 int transparent_connect(const struct address *source, const struct address *server, uint16_t port)
@@ -136,7 +134,7 @@ int plain_connect(const struct address *source, const struct address *server, ui
 	if (fd >= 0 && source->length > 0) {
 		sockaddr_of(source, 0, &own);
 		if (bind(fd, (struct sockaddr *)&own, sizeof own) != 0)
-			return close_keeping_errno(fd);
+			return abandon(fd);
 	}
 	return start_connect(fd, server, port);
 }

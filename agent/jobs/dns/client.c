@@ -219,8 +219,7 @@ static bool exchange_open(struct exchange *exchange, const struct address *serve
 	if (exchange->socket_fd >= 0 && send_query(exchange))
 		return true;
 	client->error = sockaddr_error(errno);
-	if (exchange->socket_fd >= 0)
-		close(exchange->socket_fd);
+	close_if_open(exchange->socket_fd);
 	return false;
 }
 
