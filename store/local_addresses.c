@@ -117,15 +117,40 @@ static bool is_guest_bridge(const char *name)
 	return false;
 }
 
+/* The address has length 0 if the interface has neither an IPv4 nor an IPv6 address. */
+static struct prefix prefix_of(const struct ifaddrs *interface)
+{
+	struct prefix prefix = {.address = local_address_of(interface->ifa_addr)};
+	struct address mask = local_address_of(interface->ifa_netmask);
+
+	for (unsigned i = 0; i < mask.length; i++)
+		prefix.bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
+	return prefix;
+}
+
+struct local_networks local_networks_read(void)
+{
+	struct ifaddrs *interfaces = NULL;
+	struct prefix *prefixes = NULL;
+	unsigned count = 0;
+
+	getifaddrs(&interfaces);
+	for (const struct ifaddrs *at = interfaces; at != NULL; at = at->ifa_next) {
+		struct prefix prefix = prefix_of(at);
+
+		if (prefix.address.length > 0 && at->ifa_netmask != NULL)
+			*(struct prefix *)array_add(&prefixes, &count, sizeof prefix) = prefix;
+	}
+	freeifaddrs(interfaces);
+	return (struct local_networks){prefixes, count};
+}
+
 static bool is_own_host_at(const struct ifaddrs *interface, const struct address *address)
 {
-	struct prefix own = {.address = local_address_of(interface->ifa_addr)};
-	struct address mask = local_address_of(interface->ifa_netmask);
+	struct prefix own = prefix_of(interface);
 
 	if (!is_guest_bridge(interface->ifa_name))
 		return address_compare(&own.address, address) == 0;
-	for (unsigned i = 0; i < mask.length; i++)
-		own.bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
 	return prefix_contains(&own, address);
 }
 

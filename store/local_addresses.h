@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "proto/settings.h"
+#include "proto/ingress/admission.h"
 
 /* Returns the source address of the route to `to`; length 0 if there is no route. */
 struct address local_source_address(const struct address *to);
@@ -19,6 +19,9 @@ struct address local_public_address(const struct settings *settings, unsigned le
 
 /* Returns true if `address` is local or is on a bridge for local containers or virtual machines. */
 bool local_is_own_host(const struct address *address);
+
+/* Returns the addresses and prefix lengths of all interfaces. The caller frees `prefixes`. */
+struct local_networks local_networks_read(void);
 
 /* Converts a struct sockaddr. The result has length 0 if it is NULL or neither IPv4 nor IPv6. */
 struct address local_address_of(const void *sockaddr);

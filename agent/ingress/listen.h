@@ -15,6 +15,12 @@
 int listen_at(const struct endpoint *endpoint);
 
 /*
+ * Accepts a connection on a socket from listen_at() and stores the client's address. Returns a non-blocking
+ * socket, or -1 with errno set.
+ */
+int listen_accept(int listener, struct address *source);
+
+/*
  * Returns a new context that presents tls.pem and requires a client certificate, whose pin the caller must
  * check. Stores our own pin in `pin`. Returns NULL if the file is unreadable.
  */

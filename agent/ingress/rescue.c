@@ -240,19 +240,16 @@ static void open_link(struct rescue *rescue, int fd, const struct address *sourc
 
 static void on_listener(uv_poll_t *poll, int status, int events)
 {
-	struct sockaddr_storage peer;
-	socklen_t length = sizeof peer;
 	struct address source;
-	uint16_t port;
 	int listener, fd;
 
 	(void)status;
 	(void)events;
 	INVARIANT(uv_fileno((uv_handle_t *)poll, &listener) == 0);
-	fd = accept4(listener, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	fd = listen_accept(listener, &source);
 	if (fd < 0)
 		return;
-	if (sockaddr_address(&peer, &source, &port) == RESULT_OK)
+	if (source.length > 0)
 		open_link(poll->data, fd, &source);
 	else
 		close(fd);

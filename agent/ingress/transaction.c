@@ -11,12 +11,12 @@
 #include "agent/ingress/records.h"
 #include "agent/ingress/upstream/domain_scan.h"
 #include "agent/ingress/upstream/server_monitor.h"
-#include "agent/ingress/upstream/transparent.h"
 #include "proto/ingress/failure_streaks.h"
 #include "proto/ingress/public_clients.h"
 #include "proto/outbound/bounces.h"
 #include "proto/outbound/exit_selection.h"
 #include "proto/util/alloc.h"
+#include "store/local_addresses.h"
 #include "store/message_log.h"
 
 enum { DISK_TEST_INTERVAL_MS = 10 * 60000 };

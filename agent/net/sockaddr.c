@@ -26,21 +26,30 @@ void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_s
 	}
 }
 
-enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port)
+static bool to_endpoint(const void *sockaddr, struct endpoint *out)
 {
-	struct sockaddr_in v4;
-	struct sockaddr_in6 v6;
+	const struct sockaddr_in *v4 = sockaddr;
+	const struct sockaddr_in6 *v6 = sockaddr;
 
-	if (from->ss_family == AF_INET) {
-		memcpy(&v4, from, sizeof v4);
-		*port = ntohs(v4.sin_port);
-		return address_decode((const uint8_t *)&v4.sin_addr, ADDRESS_V4_BYTES, address);
-	}
-	if (from->ss_family != AF_INET6)
-		return RESULT_MALFORMED;
-	memcpy(&v6, from, sizeof v6);
-	*port = ntohs(v6.sin6_port);
-	return address_decode((const uint8_t *)&v6.sin6_addr, ADDRESS_V6_BYTES, address);
+	out->address = local_address_of(sockaddr);
+	out->port = ntohs(v4->sin_family == AF_INET ? v4->sin_port : v6->sin6_port);
+	return out->address.length > 0;
+}
+
+bool socket_local_endpoint(int fd, struct endpoint *out)
+{
+	struct sockaddr_storage name = {.ss_family = AF_UNSPEC};
+
+	return getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
+	       to_endpoint(&name, out);
+}
+
+bool socket_remote_endpoint(int fd, struct endpoint *out)
+{
+	struct sockaddr_storage name = {.ss_family = AF_UNSPEC};
+
+	return getpeername(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
+	       to_endpoint(&name, out);
 }
 
 struct endpoint_text endpoint_text(const struct address *address, uint16_t port)

@@ -18,11 +18,10 @@ extern const struct address loopback_address; /* 127.0.0.1 */
 /* Converts an address and a port (in host byte order) to a socket address. */
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 
-/*
- * Converts a socket address to an address and a port. Returns RESULT_MALFORMED for another family, or for an
- * IPv4-mapped address.
+/* Get the local or the remote end of a socket. Return false unless it has an IPv4 or a native IPv6 address.
  */
-enum result sockaddr_address(const struct sockaddr_storage *from, struct address *address, uint16_t *port);
+bool socket_local_endpoint(int fd, struct endpoint *out);
+bool socket_remote_endpoint(int fd, struct endpoint *out);
 
 struct endpoint_text {
 	char text[ADDRESS_TEXT_BYTES + sizeof "[]:65535"];

@@ -236,11 +236,10 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 
 static bool get_remote(const struct connection *connection, struct endpoint *remote)
 {
-	struct sockaddr_storage storage;
-	int length = sizeof storage;
+	int fd;
 
-	return uv_tcp_getpeername(&connection->tcp, (struct sockaddr *)&storage, &length) == 0 &&
-	       sockaddr_address(&storage, &remote->address, &remote->port) == RESULT_OK;
+	return uv_fileno((const uv_handle_t *)&connection->tcp, &fd) == 0 &&
+	       socket_remote_endpoint(fd, remote);
 }
 
 static void connection_establish(struct connection *connection, const struct endpoint *remote)

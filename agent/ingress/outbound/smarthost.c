@@ -60,18 +60,14 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 	(void)events;
 	while (token_bucket_admit(
 	        &listener->accepts, ingress_now_ms(ingress), ACCEPT_COST_MS, ACCEPT_BURST_MS)) {
-		struct sockaddr_storage peer;
-		socklen_t length = sizeof peer;
-		int fd = accept4(
-		        listener->fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		struct address source;
-		uint16_t port;
+		int fd = listen_accept(listener->fd, &source);
 
 		if (fd < 0 && errno == EAGAIN)
 			return;
 		if (fd < 0)
 			break; /* for example, out of descriptors */
-		INVARIANT(sockaddr_address(&peer, &source, &port) == RESULT_OK);
+		INVARIANT(source.length > 0);
 		smarthost_client_accept(ingress, fd, &source);
 	}
 	uv_poll_stop(poll);

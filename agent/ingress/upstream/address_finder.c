@@ -5,9 +5,9 @@
 
 #include <sodium.h>
 
-#include "agent/ingress/upstream/transparent.h"
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/util/alloc.h"
+#include "store/local_addresses.h"
 
 struct address_finder {
 	struct ingress *ingress;

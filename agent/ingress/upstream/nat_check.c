@@ -6,6 +6,7 @@
 #include "agent/net/socket_table.h"
 #include "proto/upstream/upstream_addr.h"
 #include "store/file.h"
+#include "store/local_addresses.h"
 
 /* Returns true if a datagram from `client` to this machine arrives with another source address. */
 static bool rewrites_datagram(const struct address *client)
@@ -14,18 +15,17 @@ static bool rewrites_datagram(const struct address *client)
 	int receiver = transparent_open(SOCK_DGRAM, &upstream_targets[upstream_family_of(client)], 0);
 	struct sockaddr_storage target, source;
 	socklen_t target_length = sizeof target, source_length = sizeof source;
-	struct endpoint seen;
 	char byte = 0;
 	/* Loopback delivery is synchronous. */
 	bool has_arrived = sender >= 0 && receiver >= 0 &&
 	                   getsockname(receiver, (struct sockaddr *)&target, &target_length) == 0 &&
 	                   sendto(sender, &byte, 1, 0, (struct sockaddr *)&target, target_length) == 1 &&
-	                   recvfrom(receiver, &byte, 1, 0, (struct sockaddr *)&source, &source_length) == 1 &&
-	                   sockaddr_address(&source, &seen.address, &seen.port) == RESULT_OK;
+	                   recvfrom(receiver, &byte, 1, 0, (struct sockaddr *)&source, &source_length) == 1;
+	struct address seen = local_address_of(has_arrived ? &source : NULL);
 
 	close_if_open(sender);
 	close_if_open(receiver);
-	return has_arrived && address_compare(&seen.address, client) != 0;
+	return seen.length > 0 && address_compare(&seen, client) != 0;
 }
 
 bool nat_check_rewrites(const struct endpoint *client, const struct endpoint *server)

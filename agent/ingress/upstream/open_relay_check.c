@@ -7,11 +7,11 @@
 
 #include <sodium.h>
 
-#include "agent/ingress/upstream/transparent.h"
 #include "agent/ingress/upstream/upstream.h"
 #include "agent/net/socket_table.h"
 #include "proto/upstream/open_relay.h"
 #include "proto/util/alloc.h"
+#include "store/local_addresses.h"
 
 struct open_relay_check {
 	struct ingress *ingress;

@@ -2,14 +2,12 @@
 #include "agent/ingress/upstream/transparent.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
 #include "agent/net/sockaddr.h"
-#include "proto/util/alloc.h"
 #include "store/file.h"
 
 enum { PORT_COUNT = TRANSPARENT_PORT_LAST - TRANSPARENT_PORT_FIRST + 1 };
@@ -137,34 +135,4 @@ int plain_connect(const struct address *source, const struct address *server, ui
 			return abandon(fd);
 	}
 	return start_connect(fd, server, port);
-}
-
-/* Returns the bytes of an AF_INET or AF_INET6 address. */
-static const uint8_t *bytes_in(const struct sockaddr *address, int family)
-{
-	return (const uint8_t *)address + (family == AF_INET ? offsetof(struct sockaddr_in, sin_addr)
-	                                                     : offsetof(struct sockaddr_in6, sin6_addr));
-}
-
-struct local_networks local_networks_read(void)
-{
-	struct ifaddrs *interfaces = NULL;
-	struct prefix *prefixes = NULL;
-	unsigned count = 0;
-
-	getifaddrs(&interfaces);
-	for (const struct ifaddrs *entry = interfaces; entry != NULL; entry = entry->ifa_next) {
-		int family = entry->ifa_addr != NULL ? entry->ifa_addr->sa_family : AF_UNSPEC;
-		struct prefix *prefix;
-
-		if ((family != AF_INET && family != AF_INET6) || entry->ifa_netmask == NULL)
-			continue;
-		prefix = array_add(&prefixes, &count, sizeof *prefix);
-		prefix->address.length = family == AF_INET ? ADDRESS_V4_BYTES : ADDRESS_V6_BYTES;
-		memcpy(prefix->address.bytes, bytes_in(entry->ifa_addr, family), prefix->address.length);
-		for (unsigned i = 0; i < prefix->address.length; i++)
-			prefix->bits += (uint8_t)__builtin_popcount(bytes_in(entry->ifa_netmask, family)[i]);
-	}
-	freeifaddrs(interfaces);
-	return (struct local_networks){prefixes, count};
 }

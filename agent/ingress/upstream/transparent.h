@@ -30,6 +30,3 @@ int transparent_connect(const struct address *source, const struct address *serv
 
 /* Like transparent_connect(), but from a local address (length 0: any) and an ephemeral port. */
 int plain_connect(const struct address *source, const struct address *server, uint16_t port);
-
-/* Returns the addresses and prefix lengths of all interfaces. The caller frees `prefixes`. */
-struct local_networks local_networks_read(void);

@@ -540,14 +540,10 @@ static void abandon_rewritten(struct upstream *upstream)
 static bool read_endpoints(struct upstream *upstream)
 {
 	struct proxy_check *ends = &upstream->ends;
-	struct sockaddr_storage own, peer;
-	socklen_t own_length = sizeof own, peer_length = sizeof peer;
 
 	*ends = (struct proxy_check){.is_container = upstream->server.is_container};
-	return getsockname(upstream->fd, (struct sockaddr *)&own, &own_length) == 0 &&
-	       getpeername(upstream->fd, (struct sockaddr *)&peer, &peer_length) == 0 &&
-	       sockaddr_address(&own, &ends->client.address, &ends->client.port) == RESULT_OK &&
-	       sockaddr_address(&peer, &ends->server.address, &ends->server.port) == RESULT_OK;
+	return socket_local_endpoint(upstream->fd, &ends->client) &&
+	       socket_remote_endpoint(upstream->fd, &ends->server);
 }
 
 /* Returns false if the connection is unusable, after moving on to the next address, if any. */

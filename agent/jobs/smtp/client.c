@@ -146,14 +146,6 @@ bool smtp_connect(struct smtp_session *session, const struct address *from, cons
 	return !session->is_broken;
 }
 
-bool smtp_get_local_endpoint(const struct smtp_session *session, struct endpoint *own)
-{
-	struct sockaddr_storage name;
-
-	return getsockname(session->socket_fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
-	       sockaddr_address(&name, &own->address, &own->port) == RESULT_OK;
-}
-
 enum smtp_status smtp_read_greeting(struct smtp_session *session)
 {
 	begin_step(session);
@@ -193,7 +185,7 @@ enum smtp_status smtp_open_with_proxy_header(
 
 	if (!smtp_connect(session, NULL, to, timeout_ms))
 		return SMTP_FAILED;
-	if (!smtp_get_local_endpoint(session, &own))
+	if (!socket_local_endpoint(session->socket_fd, &own))
 		return fail(session, sockaddr_error(errno));
 	return smtp_command(session, "PROXY TCP%d %s %s %u %u",
 	        own.address.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&own.address).text,

@@ -66,9 +66,6 @@ enum smtp_status smtp_read_greeting(struct smtp_session *session);
 enum smtp_status smtp_open_with_proxy_header(
         struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms);
 
-/* Gets the connection's local address and port. Returns false on failure. */
-bool smtp_get_local_endpoint(const struct smtp_session *session, struct endpoint *own);
-
 /* Sends a command and reads the reply. Fails without sending if it is too long or has control characters. */
 enum smtp_status smtp_command(struct smtp_session *session, const char *format, ...)
         __attribute__((format(printf, 2, 3)));

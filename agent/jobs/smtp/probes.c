@@ -10,7 +10,6 @@
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/canary_message.h"
@@ -302,23 +301,11 @@ static void probe_local_mta(const struct worker *worker, struct mta_probe_result
 static bool find_inbound_address(const struct settings *settings, struct address *address)
 {
 	static const struct address example = {ADDRESS_V4_BYTES, {192, 0, 2, 1}};
-	struct sockaddr_storage name;
-	uint16_t port;
-	bool is_found;
-	int fd;
 
 	*address = settings->public4;
-	if (address->length > 0 && sockaddr_is_local(address))
-		return true;
-	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return false;
-	sockaddr_of(&example, SMTP_PORT, &name);
-	is_found = connect(fd, (struct sockaddr *)&name, sizeof name) == 0 && /* sends nothing */
-	           getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}) == 0 &&
-	           sockaddr_address(&name, address, &port) == RESULT_OK;
-	close(fd);
-	return is_found;
+	if (address->length == 0 || !sockaddr_is_local(address))
+		*address = local_source_address(&example);
+	return address->length > 0;
 }
 
 /* Returns true if the server presents our MX key for a pool name (SPEC 8.7). Call after the greeting. */
@@ -349,7 +336,7 @@ static bool is_diverted(const struct worker *worker)
 	if (!find_inbound_address(&worker->config->settings, &server.address))
 		return false;
 	is_other_server = smtp_open(&session, NULL, &server, LOCAL_GREETING_TIMEOUT_MS) == SMTP_OK &&
-	                  smtp_get_local_endpoint(&session, &client) &&
+	                  socket_local_endpoint(session.socket_fd, &client) &&
 	                  !socket_table_find_connection(&client, &server, &user) &&
 	                  !presents_mx_key(&session, worker);
 	smtp_close(&session);

@@ -88,6 +88,11 @@ bool socket_table_has_listener(const struct endpoint *server)
 	return server->port != machine.closed_port;
 }
 
+struct address local_address_of(const void *sockaddr)
+{
+	return (struct address){.length = 0};
+}
+
 struct address local_source_address(const struct address *to)
 {
 	return machine.source;

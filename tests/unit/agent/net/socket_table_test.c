@@ -21,8 +21,7 @@ static void distinguishes_connection_from_listener(void **state)
 	close(next_fd);
 	sockaddr_of(&server.address, server.port, &address);
 	assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
-	getsockname(fd, (struct sockaddr *)&address, &(socklen_t){sizeof address});
-	assert_int_equal(sockaddr_address(&address, &client.address, &client.port), RESULT_OK);
+	assert_true(socket_local_endpoint(fd, &client));
 	assert_true(socket_table_has_listener(&server));
 	assert_true(socket_table_find_connection(&client, &server, &(uid_t){0}));
 	assert_false(socket_table_has_privileged_local_client(server.port));

@@ -75,8 +75,7 @@ static int bound_socket(const struct address *address, struct endpoint *local)
 
 	sockaddr_of(address, 0, &name);
 	assert_int_equal(bind(fd, (struct sockaddr *)&name, sizeof name), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof name}), 0);
-	assert_int_equal(sockaddr_address(&name, &local->address, &local->port), RESULT_OK);
+	assert_true(socket_local_endpoint(fd, local));
 	return fd;
 }
 
@@ -106,13 +105,12 @@ static int call(const struct endpoint *to)
 /* Accepts a connection from `second` and returns the peer's socket. */
 static int answer(void)
 {
-	struct sockaddr_storage name;
 	struct endpoint from;
 	int fd;
 
 	assert_int_equal(poll(&(struct pollfd){.fd = rig.listener_fd, .events = POLLIN}, 1, WAIT_MS), 1);
-	fd = accept(rig.listener_fd, (struct sockaddr *)&name, &(socklen_t){sizeof name});
-	assert_int_equal(sockaddr_address(&name, &from.address, &from.port), RESULT_OK);
+	fd = accept(rig.listener_fd, NULL, NULL);
+	assert_true(socket_remote_endpoint(fd, &from));
 	assert_int_equal(address_compare(&from.address, &second), 0);
 	return fd;
 }
