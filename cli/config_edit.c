@@ -15,6 +15,7 @@
 #include "proto/types/idn.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/buffer.h"
 #include "store/file.h"
 #include "store/lines.h"
 
@@ -135,42 +136,38 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 }
 
 /* Writes `replacement`, followed by the trailing comment of the line `old` and the blanks before it. */
-static void write_with_comment(FILE *out, const char *replacement, const char *old)
+static void write_with_comment(struct buffer *out, const char *replacement, const char *old)
 {
 	size_t start = strcspn(old, "#\n"), end = strcspn(old, "\n");
 
 	while (start < end && start > 0 && (old[start - 1] == ' ' || old[start - 1] == '\t'))
 		start--;
-	fprintf(out, "%s%.*s\n", replacement, (int)(end - start), old + start);
+	buffer_printf(out, "%s%.*s\n", replacement, (int)(end - start), old + start);
 }
 
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = open_memstream(&text, &size);
+	struct buffer out = {.max = SIZE_MAX};
 	bool has_matched = false;
 
-	MEMORY(out != NULL);
 	for (const char *line = edit->texts[file]; *line != '\0';) {
 		size_t length = strcspn(line, "\n");
 
 		if (!line_matches(line, field, value)) {
-			fprintf(out, "%.*s\n", (int)length, line);
+			buffer_printf(&out, "%.*s\n", (int)length, line);
 		} else if (!has_matched) {
 			has_matched = true;
 			if (replacement != NULL)
-				write_with_comment(out, replacement, line);
+				write_with_comment(&out, replacement, line);
 		}
 		line += length + (line[length] == '\n');
 	}
 	if (!has_matched && replacement != NULL)
-		fprintf(out, "%s\n", replacement);
-	MEMORY(fclose(out) == 0);
+		buffer_printf(&out, "%s\n", replacement);
 
 	free(edit->texts[file]);
-	edit->texts[file] = text;
+	edit->texts[file] = buffer_take_text(&out);
 	edit->is_changed[file] |= has_matched || replacement != NULL;
 	return has_matched;
 }

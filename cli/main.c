@@ -312,11 +312,10 @@ static void add_sbin_to_path(void)
 {
 	const char *path = getenv("PATH");
 	struct buffer extended = {.max = SIZE_MAX};
-	size_t length;
 
 	buffer_append_texts(
 	        &extended, path != NULL ? path : "/usr/bin:/bin", ":/usr/local/sbin:/usr/sbin:/sbin");
-	char *text = (char *)buffer_take_text(&extended, &length);
+	char *text = buffer_take_text(&extended);
 
 	MEMORY(setenv("PATH", text, 1) == 0);
 	free(text);

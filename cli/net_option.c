@@ -57,7 +57,6 @@ static const char *intern(char *text)
 const char *net_option_add(const char *text)
 {
 	struct buffer out = {.max = SIZE_MAX};
-	size_t length;
 
 	if (strstr(text, PROGRAM) == NULL)
 		return text;
@@ -70,5 +69,5 @@ const char *net_option_add(const char *text)
 		}
 		buffer_append(&out, text++, 1);
 	}
-	return intern((char *)buffer_take_text(&out, &length));
+	return intern(buffer_take_text(&out));
 }

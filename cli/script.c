@@ -66,8 +66,7 @@ static void define_address(FILE *out, const char *name, const struct address *ad
 /* Defines the variable as the text in `list` and frees the list. */
 static void define_list(FILE *out, const char *name, struct buffer *list)
 {
-	size_t length;
-	char *text = (char *)buffer_take_text(list, &length);
+	char *text = buffer_take_text(list);
 
 	define(out, name, text);
 	free(text);

@@ -32,8 +32,10 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 	struct effect *effect = array_add(&ctx->effects, &ctx->effect_count, sizeof *effect);
 
 	effect->type = type;
-	if (data != NULL)
-		effect->data = buffer_take_text(data, &effect->length);
+	if (data != NULL) {
+		effect->length = data->length;
+		effect->data = (uint8_t *)buffer_take_text(data);
+	}
 	return effect;
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "proto/util/assert.h"
+#include "proto/util/buffer.h"
 #include "store/file.h"
 
 enum { FILE_MODE = 0600 };
@@ -83,16 +84,13 @@ static bool append_line(int directory, const char *line)
 /* Rewrites the file from the events in memory. */
 static bool rewrite(struct event_history *history, int directory)
 {
-	char *text = NULL;
-	size_t length = 0;
-	FILE *out = open_memstream(&text, &length);
-	bool is_written;
+	struct buffer lines = {.max = SIZE_MAX};
 
-	MEMORY(out != NULL);
 	for (size_t i = 0; i < json_array_size(history->lines); i++)
-		fprintf(out, "%s\n", line_at(history, i));
-	MEMORY(fclose(out) == 0);
-	is_written = file_replace(directory, EVENT_HISTORY_FILE, text, FILE_ACCESS(FILE_MODE));
+		buffer_append_texts(&lines, line_at(history, i), "\n");
+	char *text = buffer_take_text(&lines);
+	bool is_written = file_replace(directory, EVENT_HISTORY_FILE, text, FILE_ACCESS(FILE_MODE));
+
 	free(text);
 	if (is_written)
 		history->file_lines = (unsigned)json_array_size(history->lines);

@@ -133,7 +133,6 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 {
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
-	size_t length;
 	char *text;
 
 	for (unsigned i = 0; i < envelope.count; i++) {
@@ -142,7 +141,7 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 		buffer_append_texts(&lines, line);
 		free(line);
 	}
-	text = (char *)buffer_take_text(&lines, &length);
+	text = buffer_take_text(&lines);
 	is_written =
 	        file_replace_in(path_in(paths, "envelopes", "").text, envelope.records[0].id, text, 0600);
 	free(text); /* free() preserves errno */

@@ -204,11 +204,10 @@ static void write_record(struct buffer *out, const struct schema *schema, const 
 char *record_to_json(const struct schema *schema, const void *record)
 {
 	struct buffer out = {.max = SIZE_MAX};
-	size_t length;
 
 	write_record(&out, schema, record);
 	buffer_append(&out, "\n", 1);
-	return (char *)buffer_take_text(&out, &length);
+	return buffer_take_text(&out);
 }
 
 json_t *record_to_json_value(const struct schema *schema, const void *record)
@@ -293,7 +292,6 @@ static bool read_words(
 {
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_valid = json_is_array(list);
-	size_t length;
 
 	for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
 		struct bytes word = string_of(json_array_get(list, i));
@@ -310,7 +308,7 @@ static bool read_words(
 		}
 	}
 	if (field->type == FIELD_LINES)
-		*(char **)member = (char *)buffer_take_text(&lines, &length);
+		*(char **)member = buffer_take_text(&lines);
 	return is_valid;
 }
 

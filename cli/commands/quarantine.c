@@ -138,16 +138,14 @@ static enum exit_status show_as_json(const struct cli *cli, const char *id, int 
 	while ((length = read(fd, piece, sizeof piece)) > 0)
 		buffer_append(&message, piece, (size_t)length);
 	enum exit_status status = length == 0 ? EXIT_OK : fail_file(cli->paths.ingress);
-	size_t size;
-	uint8_t *bytes = buffer_take_text(&message, &size);
-	size_t text_size = sodium_base64_encoded_len(size, sodium_base64_VARIANT_ORIGINAL);
+	size_t text_size = sodium_base64_encoded_len(message.length, sodium_base64_VARIANT_ORIGINAL);
 	char *text = allocate(text_size, 1);
 
-	sodium_bin2base64(text, text_size, bytes, size, sodium_base64_VARIANT_ORIGINAL);
+	sodium_bin2base64(text, text_size, message.data, message.length, sodium_base64_VARIANT_ORIGINAL);
 	if (status == EXIT_OK)
 		print_json(json_pack("{s:s, s:s}", "id", id, "message_base64", text));
 	free(text);
-	free(bytes);
+	buffer_fini(&message);
 	close(fd);
 	return status;
 }

@@ -115,7 +115,6 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 	 * addresses would make it drop working links, and it re-resolves host names by itself.
 	 */
 	bool may_update = client_call(cli, "members", 0, NULL, &members) == EXIT_OK || kind != VPN_TINC;
-	size_t length;
 
 	for (unsigned i = 0; may_update && i < settings->friend_count; i++) {
 		const json_t *entry = find_entry(members, &settings->friends[i]);
@@ -127,7 +126,7 @@ static void update_peer_endpoints(const struct cli *cli, const struct config *co
 	for (unsigned i = 0; kind != VPN_TINC && i < settings->former_count; i++)
 		add_line(&lines, settings, &settings->former[i].friend, members);
 	json_decref(members);
-	char *input = (char *)buffer_take_text(&lines, &length);
+	char *input = buffer_take_text(&lines);
 
 	script_run_with_input(cli, config, "vpn.sh", (const char *const[]){"follow", NULL}, input);
 	free(input);

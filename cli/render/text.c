@@ -7,7 +7,7 @@
 #include "cli/i18n.h"
 #include "cli/output.h"
 #include "cli/render/age.h"
-#include "proto/util/assert.h"
+#include "proto/util/buffer.h"
 
 const char *field_text(const json_t *object, const char *name)
 {
@@ -248,23 +248,19 @@ const char *evidence_word(const char *state)
 char *fill_template(const char *template, const json_t *values)
 {
 	const char *rest = template != NULL ? _(template) : "";
-	char *text = NULL;
-	size_t length = 0;
-	FILE *out = open_memstream(&text, &length);
+	struct buffer out = {.max = SIZE_MAX};
 
-	MEMORY(out != NULL);
 	while (*rest != '\0') {
 		const char *end = *rest == '{' ? strchr(rest, '}') : NULL;
 		char name[32];
 
 		if (end == NULL) {
-			fputc(*rest++, out);
+			buffer_append(&out, rest++, 1);
 			continue;
 		}
 		snprintf(name, sizeof name, "%.*s", (int)(end - rest - 1), rest + 1);
-		fputs(field_text(values, name), out);
+		buffer_append_texts(&out, field_text(values, name));
 		rest = end + 1;
 	}
-	fclose(out);
-	return text;
+	return buffer_take_text(&out);
 }

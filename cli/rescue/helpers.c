@@ -51,7 +51,6 @@ static char *list_friends(const struct config *config)
 {
 	struct settings *settings = settings_copy(&config->settings);
 	struct buffer lines = {.max = SIZE_MAX};
-	size_t length;
 
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *friend = &settings->friends[i];
@@ -64,7 +63,7 @@ static char *list_friends(const struct config *config)
 		buffer_append_texts(&lines, "\n");
 	}
 	settings_destroy(settings);
-	return (char *)buffer_take_text(&lines, &length);
+	return buffer_take_text(&lines);
 }
 
 enum exit_status helper_start_vpn(struct helper *helper, const struct cli *unpacked,

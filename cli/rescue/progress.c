@@ -27,11 +27,10 @@ static void print_how_to_read(const char *maildir)
 	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
 	bool is_plain = maildir[strspn(maildir, plain)] == '\0';
 	struct buffer word = {.max = SIZE_MAX};
-	size_t length;
 
 	for (const char *at = maildir; *at != '\0'; at++)
 		buffer_append_texts(&word, *at == '\'' ? "'\\''" : (char[]){*at, '\0'});
-	char *text = (char *)buffer_take_text(&word, &length);
+	char *text = buffer_take_text(&word);
 
 	print(_("To read them, run:\n"
 	        "  mutt -f %s%s%s\n"),

@@ -78,14 +78,14 @@ enum result buffer_take(struct buffer *buffer, uint8_t **data, size_t *length)
 	return RESULT_OK;
 }
 
-uint8_t *buffer_take_text(struct buffer *buffer, size_t *length)
+char *buffer_take_text(struct buffer *buffer)
 {
 	uint8_t *text;
+	size_t length;
 
 	buffer_append(buffer, "", 1);
-	enum result result = buffer_take(buffer, &text, length);
+	enum result result = buffer_take(buffer, &text, &length);
 
 	INVARIANT(result == RESULT_OK);
-	--*length;
-	return text;
+	return (char *)text;
 }

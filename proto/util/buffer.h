@@ -41,5 +41,5 @@ struct bytes buffer_bytes(const struct buffer *buffer);
  */
 enum result buffer_take(struct buffer *buffer, uint8_t **data, size_t *length);
 
-/* Like buffer_take(), but appends a NUL not counted in *length. Aborts if the size limit is exceeded. */
-uint8_t *buffer_take_text(struct buffer *buffer, size_t *length);
+/* Like buffer_take(), but returns a string, which may be empty. Aborts if the size limit is exceeded. */
+char *buffer_take_text(struct buffer *buffer);

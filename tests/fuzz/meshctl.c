@@ -231,13 +231,11 @@ static bool mentions_loopback(struct bytes request)
 
 void fuzz_web(struct bytes input)
 {
-	size_t length;
-
 	http_request = fuzz_take_section(&input);
 	http_response = (struct buffer){.max = SIZE_MAX};
 	responses = input;
 	run(&(struct query){"serve", command_serve, "0"}, false);
-	char *response = (char *)buffer_take_text(&http_response, &length);
+	char *response = buffer_take_text(&http_response);
 
 	INVARIANT(strstr(response, "text/html") == NULL || strstr(response, "text/plain") != NULL ||
 	          strstr(response, "<script") == NULL);

@@ -104,7 +104,6 @@ bool dns_record_address(const ldns_rr *record, struct address *out)
 char *dns_record_text(const ldns_rr *record)
 {
 	struct buffer text = {.max = SIZE_MAX};
-	size_t length;
 
 	for (size_t i = 0; i < ldns_rr_rd_count(record); i++) {
 		const ldns_rdf *string = ldns_rr_rdf(record, i);
@@ -115,7 +114,7 @@ char *dns_record_text(const ldns_rr *record)
 			buffer_append(&text, *byte >= ' ' && *byte <= '~' ? byte : "?", 1);
 		}
 	}
-	return (char *)buffer_take_text(&text, &length);
+	return buffer_take_text(&text);
 }
 
 bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial)

@@ -343,7 +343,6 @@ static char *format_subject(const struct alert_request *alert, struct bytes head
 	        [ALERT_FIRING] = "[ALERT", [ALERT_RESOLVED] = "[RESOLVED", [ALERT_TEST] = "[TEST"};
 	const struct domain_list *subjects = &alert->subjects;
 	struct buffer w = {.max = SIZE_MAX};
-	size_t length;
 
 	buffer_append_texts(&w, tags[alert->kind]);
 	for (unsigned i = 0; i < subjects->count && i < SUBJECT_NAMES_MAX; i++)
@@ -351,7 +350,7 @@ static char *format_subject(const struct alert_request *alert, struct bytes head
 	if (subjects->count > SUBJECT_NAMES_MAX)
 		buffer_printf(&w, ", +%u", subjects->count - SUBJECT_NAMES_MAX);
 	buffer_printf(&w, "] %.*s", (int)headline.length, (const char *)headline.data);
-	return (char *)buffer_take_text(&w, &length);
+	return buffer_take_text(&w);
 }
 
 /* Returns the text of `alert`, for the caller to free. */

@@ -106,7 +106,6 @@ static void put_body(struct buffer *w, struct bytes body, bool allows_8bit)
 char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 {
 	struct buffer w = {.max = SIZE_MAX};
-	size_t length;
 
 	put_date(&w, alert->date);
 	if (alert->from != NULL)
@@ -121,5 +120,5 @@ char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 	buffer_append_texts(&w, "Content-Type: text/plain; charset=utf-8\r\n");
 	buffer_append_texts(&w, "Content-Transfer-Encoding: ", allows_8bit ? "8bit" : "7bit", "\r\n\r\n");
 	put_body(&w, alert->body, allows_8bit);
-	return (char *)buffer_take_text(&w, &length);
+	return buffer_take_text(&w);
 }

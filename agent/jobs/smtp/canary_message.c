@@ -16,7 +16,6 @@ char *canary_message_format(const struct canary_request *canary, time_t date)
 	uint8_t id[MESSAGE_ID_BYTES];
 	char id_text[2 * sizeof id + 1], date_text[sizeof "Mon, 01 Jan 2000 00:00:00 +0000"] = "";
 	struct tm utc;
-	size_t length;
 
 	randombytes_buf(id, sizeof id);
 	sodium_bin2hex(id_text, sizeof id_text, id, sizeof id);
@@ -35,5 +34,5 @@ char *canary_message_format(const struct canary_request *canary, time_t date)
 	buffer_append_texts(&w, "This message tests a relay. It is not delivered to any mailbox.\r\n");
 	buffer_append_texts(&w, "See meshd-ingress(8) for details.\r\n\r\n");
 	buffer_append_texts(&w, canary_line_of(canary->token).text, "\r\n");
-	return (char *)buffer_take_text(&w, &length);
+	return buffer_take_text(&w);
 }

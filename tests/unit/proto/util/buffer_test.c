@@ -8,7 +8,6 @@
 static void appends_bytes_strings_and_formats_of_any_length(void **state)
 {
 	struct buffer buffer = {.max = SIZE_MAX};
-	size_t length;
 
 	(void)state;
 	buffer_append(&buffer, NULL, 0);
@@ -16,9 +15,9 @@ static void appends_bytes_strings_and_formats_of_any_length(void **state)
 	buffer_append_texts(&buffer, "b", "", "c");
 	buffer_printf(&buffer, "%5000d", 7);
 	assert_int_equal(buffer_bytes(&buffer).length, 5003);
-	char *text = (char *)buffer_take_text(&buffer, &length);
+	char *text = buffer_take_text(&buffer);
 
-	assert_int_equal(length, 5003);
+	assert_int_equal(strlen(text), 5003);
 	assert_memory_equal(text, "abc ", 4);
 	assert_string_equal(text + 5001, " 7");
 	assert_int_equal(buffer.length, 0);
