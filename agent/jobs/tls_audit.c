@@ -298,11 +298,7 @@ static bool is_our_name_for_relay(struct dns_client client, const struct tls_hos
 		return false; /* a delegated subdomain may belong to a friend */
 	struct dns_server server = dns_find_host(&client, host->name);
 
-	for (unsigned i = 0; i < server.address_count; i++) {
-		if (address_compare(&server.addresses[i], &host->relay) == 0)
-			return true;
-	}
-	return false;
+	return addresses_contain(server.addresses, server.address_count, &host->relay);
 }
 
 /* Looks for a name of ours that points to `relay` and for which it has a CA's certificate. */

@@ -92,11 +92,7 @@ const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const ch
 
 bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
 {
-	for (unsigned i = 0; i < set->count; i++) {
-		if (memcmp(set->pins[i], pin, PIN_SIZE) == 0)
-			return true;
-	}
-	return false;
+	return pins_contain(set->pins, set->count, pin);
 }
 
 struct tlsa_text tlsa_text(const char *host, const uint8_t *pin)

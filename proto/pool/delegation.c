@@ -43,11 +43,7 @@ unsigned delegation_address_count(const struct delegation *delegation)
 
 bool name_server_returns(const struct name_server *server, const struct address *address)
 {
-	for (unsigned i = 0; i < server->own_address_count; i++) {
-		if (address_compare(&server->own_addresses[i], address) == 0)
-			return true;
-	}
-	return false;
+	return addresses_contain(server->own_addresses, server->own_address_count, address);
 }
 
 unsigned delegation_count_answers(const struct delegation *delegation, const struct address *address)

@@ -364,10 +364,8 @@ void dnssec_monitor_on_result(struct dnssec_monitor *monitor, struct context *ct
 
 static void add_server(struct pool_dnssec_request *request, const struct address *address)
 {
-	for (unsigned i = 0; i < request->count; i++) {
-		if (address_compare(&request->servers[i], address) == 0)
-			return;
-	}
+	if (addresses_contain(request->servers, request->count, address))
+		return;
 	if (address->length != 0 && request->count < POOL_COPIES_MAX)
 		request->servers[request->count++] = *address;
 }

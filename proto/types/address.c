@@ -74,6 +74,15 @@ int address_compare(const struct address *a, const struct address *b)
 	return memcmp(a->bytes, b->bytes, a->length);
 }
 
+bool addresses_contain(const struct address *list, unsigned count, const struct address *address)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (address_compare(&list[i], address) == 0)
+			return true;
+	}
+	return false;
+}
+
 #define V4(bits, ...) {{ADDRESS_V4_BYTES, {__VA_ARGS__}}, bits}
 #define V6(bits, ...) {{ADDRESS_V6_BYTES, {__VA_ARGS__}}, bits}
 

@@ -53,6 +53,9 @@ struct address_text address_text(const struct address *address);
 /* Compares like memcmp(); the empty address sorts first, then IPv4, then IPv6. */
 int address_compare(const struct address *a, const struct address *b);
 
+/* Returns true if `address` is one of the `count` addresses in `list`. */
+bool addresses_contain(const struct address *list, unsigned count, const struct address *address);
+
 /* Returns the /24 or /48 of an address. One client can easily control that many addresses. */
 struct address address_network(const struct address *address);
 

@@ -137,11 +137,7 @@ static unsigned rank_of(const struct settings *settings, const struct address *a
 
 static bool is_candidate(const struct upstream_addr_search *search, const struct address *address)
 {
-	for (unsigned i = 0; i < search->count; i++) {
-		if (address_compare(&search->candidates[i], address) == 0)
-			return true;
-	}
-	return false;
+	return addresses_contain(search->candidates, search->count, address);
 }
 
 static void add_candidate(struct upstream_addr_search *search, enum upstream_family family,

@@ -150,7 +150,7 @@ bool home_equal(const struct home *a, const struct home *b)
 	       memcmp(a->pins, b->pins, a->pin_count * sizeof *a->pins) == 0;
 }
 
-static bool has_pin(const uint8_t (*pins)[PIN_SIZE], unsigned count, const uint8_t pin[PIN_SIZE])
+bool pins_contain(const uint8_t (*pins)[PIN_SIZE], unsigned count, const uint8_t pin[PIN_SIZE])
 {
 	for (unsigned i = 0; i < count; i++) {
 		if (memcmp(pins[i], pin, PIN_SIZE) == 0)
@@ -161,12 +161,12 @@ static bool has_pin(const uint8_t (*pins)[PIN_SIZE], unsigned count, const uint8
 
 bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE])
 {
-	return has_pin(home->pins, home->pin_count, pin);
+	return pins_contain(home->pins, home->pin_count, pin);
 }
 
 bool mx_pins_contain(const struct mx_pins *set, const uint8_t pin[PIN_SIZE])
 {
-	return has_pin(set->pins, set->count, pin);
+	return pins_contain(set->pins, set->count, pin);
 }
 
 void mx_pins_add(struct mx_pins *set, const uint8_t pin[PIN_SIZE])

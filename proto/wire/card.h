@@ -111,6 +111,9 @@ bool home_equal(const struct home *a, const struct home *b);
 /* Returns true if `pin` matches one of the home's pins. */
 bool home_has_pin(const struct home *home, const uint8_t pin[PIN_SIZE]);
 
+/* Returns true if `pin` is one of the `count` entries of `pins`. */
+bool pins_contain(const uint8_t (*pins)[PIN_SIZE], unsigned count, const uint8_t pin[PIN_SIZE]);
+
 /* Returns true if `pin` is in the set. */
 bool mx_pins_contain(const struct mx_pins *set, const uint8_t pin[PIN_SIZE]);
 

@@ -301,10 +301,8 @@ static bool is_verified(const struct upstream *upstream)
 
 	if (!tls_pin_of(SSL_get0_peer_certificate(tls), pin))
 		return false;
-	for (unsigned i = 0; i < upstream->server.pin_count; i++) {
-		if (memcmp(upstream->server.pins[i], pin, PIN_SIZE) == 0)
-			return true;
-	}
+	if (pins_contain(upstream->server.pins, upstream->server.pin_count, pin))
+		return true;
 	return upstream->server.pin_count == 0 && SSL_get_verify_result(tls) == X509_V_OK;
 }
 

@@ -19,10 +19,8 @@ static enum exit_names test_name(struct dns_client client, const char *name, enu
 	if (!dns_name_is_host(name))
 		return on_mismatch;
 	host = dns_find_host(&client, name);
-	for (unsigned i = 0; i < host.address_count; i++) {
-		if (address_compare(&host.addresses[i], &client.settings->public4) == 0)
-			return EXIT_NAMES_OK;
-	}
+	if (addresses_contain(host.addresses, host.address_count, &client.settings->public4))
+		return EXIT_NAMES_OK;
 	return host.address_count > 0 || dns_has_no_address(client, name) ? on_mismatch : EXIT_NAMES_UNTESTED;
 }
 

@@ -430,9 +430,5 @@ bool dns_matches_wildcard(struct dns_client *client, const char *name)
 	dns_resolve_uncached(client, sibling.name, &sibling);
 	if (sibling.address_count > 0)
 		dns_resolve_uncached(client, name, &host);
-	for (unsigned i = 0; i < host.address_count; i++) {
-		if (address_compare(&host.addresses[i], &sibling.addresses[0]) == 0)
-			return true;
-	}
-	return false;
+	return addresses_contain(host.addresses, host.address_count, &sibling.addresses[0]);
 }

@@ -132,11 +132,7 @@ static bool is_in_network(const struct address *address, const struct address *n
 	if (address->length != network->length ||
 	        (slash != NULL && !field_number(bytes_of(slash + 1, strcspn(slash + 1, "/")), bits, &bits)))
 		return false;
-	for (unsigned bit = 0; bit < bits; bit++) {
-		if (((address->bytes[bit / 8] ^ network->bytes[bit / 8]) & (0x80 >> bit % 8)) != 0)
-			return false;
-	}
-	return true;
+	return prefix_contains(&(struct prefix){*network, (uint8_t)bits}, address);
 }
 
 static enum outcome match_ip(const struct evaluation *evaluation, const char *argument)
@@ -588,13 +584,11 @@ void job_spf_lookup(const struct worker *worker, const struct job_request *reque
 static enum exit_host classify_host(const struct dns_server *host, const struct spf_request *request)
 {
 	for (unsigned k = request->count; k-- > 0;) { /* former exits first */
-		for (unsigned i = 0; i < host->address_count; i++) {
-			if (address_compare(&host->addresses[i], &request->senders[k].address) != 0)
-				continue;
-			if (!request->senders[k].is_former)
-				return EXIT_HOST_RIGHT;
-			return request->senders[k].is_removable ? EXIT_HOST_STALE : EXIT_HOST_CLAIMED;
-		}
+		if (!addresses_contain(host->addresses, host->address_count, &request->senders[k].address))
+			continue;
+		if (!request->senders[k].is_former)
+			return EXIT_HOST_RIGHT;
+		return request->senders[k].is_removable ? EXIT_HOST_STALE : EXIT_HOST_CLAIMED;
 	}
 	return host->address_count > 0 ? EXIT_HOST_TAKEN : EXIT_HOST_FREE;
 }
