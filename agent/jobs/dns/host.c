@@ -32,7 +32,7 @@ void job_host_lookup(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
 	const struct settings *settings = &worker->config->settings;
-	struct dns_server host = {.address_count = 0};
+	struct dns_server host;
 	struct dns_client client;
 
 	if (request->domains.count != 1) {
@@ -41,7 +41,7 @@ void job_host_lookup(
 	}
 	if (!dns_client_start(&client, worker->config, LOOKUP_TIMEOUT_MS, result))
 		return;
-	dns_resolve_uncached(&client, request->domains.names[0], &host);
+	host = dns_find_host(&client, request->domains.names[0]);
 	if (host.address_count == 0) {
 		dns_client_init(&client, worker->config, LOOKUP_TIMEOUT_MS / 2);
 		dns_resolve_cached(&client, request->domains.names[0], &host);

@@ -147,11 +147,6 @@ static void resolve_iteratively(
 		resolve_iteratively(client, target, depth + 1, server);
 }
 
-void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server)
-{
-	resolve_iteratively(client, name, 0, server);
-}
-
 static const struct dns_server *zone_server(
         struct dns_client *client, struct dns_zone *zone, unsigned index, unsigned depth)
 {
@@ -350,26 +345,38 @@ bool dns_zone_is_registry(const struct dns_zone *zone)
 
 /* --- Records as the Internet sees them --- */
 
+ldns_pkt *dns_query_authority(
+        struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
+{
+	for (unsigned i = 0; i < server->address_count; i++) {
+		ldns_pkt *response = dns_query_server(client, &server->addresses[i], DNS_TCP, name, type);
+
+		if (response == NULL)
+			continue;
+		if (ldns_pkt_aa(response) || type == LDNS_RR_TYPE_NS)
+			return response;
+		client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
+		ldns_pkt_free(response);
+	}
+	return NULL;
+}
+
+ldns_pkt *dns_query_zone(
+        struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *response = NULL;
+
+	for (unsigned i = 0; i < zone->server_count && response == NULL; i++)
+		response = dns_query_authority(client, dns_zone_server(client, zone, i), name, type);
+	return response;
+}
+
 /* Returns the first authoritative response from the zone containing `name`, or NULL. */
 static ldns_pkt *query_authoritative(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	struct dns_zone zone;
 
-	if (!dns_find_zone(client, name, &zone))
-		return NULL;
-	for (unsigned i = 0; i < zone.server_count; i++) {
-		const struct dns_server *server = dns_zone_server(client, &zone, i);
-
-		for (unsigned k = 0; k < server->address_count; k++) {
-			ldns_pkt *response =
-			        dns_query_server(client, &server->addresses[k], DNS_TCP, name, type);
-
-			if (response != NULL && ldns_pkt_aa(response))
-				return response;
-			ldns_pkt_free(response);
-		}
-	}
-	return NULL;
+	return dns_find_zone(client, name, &zone) ? dns_query_zone(client, &zone, name, type) : NULL;
 }
 
 /* Like query_authoritative(), but follows CNAME records into other zones, as a resolver does. */
@@ -424,11 +431,13 @@ ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_
 
 bool dns_matches_wildcard(struct dns_client *client, const char *name)
 {
-	struct dns_server host = {.address_count = 0}, sibling = {.address_count = 0};
+	char sibling_name[DNS_NAME_SIZE];
+	struct dns_server host, sibling;
 
-	snprintf(sibling.name, sizeof sibling.name, "meshd-wildcard%s", name + strcspn(name, "."));
-	dns_resolve_uncached(client, sibling.name, &sibling);
-	if (sibling.address_count > 0)
-		dns_resolve_uncached(client, name, &host);
+	snprintf(sibling_name, sizeof sibling_name, "meshd-wildcard%s", name + strcspn(name, "."));
+	sibling = dns_find_host(client, sibling_name);
+	if (sibling.address_count == 0)
+		return false;
+	host = dns_find_host(client, name);
 	return addresses_contain(host.addresses, host.address_count, &sibling.addresses[0]);
 }

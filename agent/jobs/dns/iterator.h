@@ -79,8 +79,16 @@ enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, u
 /* Returns server `index` of `zone`, resolving its addresses first if there was no glue. */
 const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index);
 
-/* Resolve `name` into the empty `server`, using the authoritative servers or the resolver, respectively. */
-void dns_resolve_uncached(struct dns_client *client, const char *name, struct dns_server *server);
+/*
+ * Try each address of `server`, or each server of `zone`, over TCP. Return the first response, or NULL.
+ * Except for NS referrals, it must be authoritative: an empty response from a lame server proves nothing.
+ */
+ldns_pkt *dns_query_authority(
+        struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type);
+ldns_pkt *dns_query_zone(
+        struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type);
+
+/* Resolves `name` into the empty `server`, using the resolver. */
 void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server);
 
 /*

@@ -80,22 +80,16 @@ bool dns_read_mx(const ldns_rr_list *records, const char *domain, struct mx_rrse
 static enum rrset_status query_server(struct dns_client *client, const struct dns_server *server,
         const char *domain, struct mx_rrset *rrset)
 {
-	enum rrset_status status = RRSET_NO_ANSWER;
+	ldns_pkt *response = dns_query_authority(client, server, domain, LDNS_RR_TYPE_MX);
+	bool is_read;
 
-	for (unsigned i = 0; i < server->address_count && status == RRSET_NO_ANSWER; i++) {
-		ldns_pkt *response =
-		        dns_query_server(client, &server->addresses[i], DNS_TCP, domain, LDNS_RR_TYPE_MX);
-
-		if (response != NULL && ldns_pkt_aa(response))
-			status = dns_read_mx(ldns_pkt_answer(response), domain, rrset) ? RRSET_OK
-			                                                               : RRSET_MALFORMED;
-		else if (response != NULL)
-			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
-		ldns_pkt_free(response);
-	}
-	if (status == RRSET_MALFORMED)
+	if (response == NULL)
+		return RRSET_NO_ANSWER;
+	is_read = dns_read_mx(ldns_pkt_answer(response), domain, rrset);
+	ldns_pkt_free(response);
+	if (!is_read)
 		client->error = failure_reason(FAILURE_BAD_RESPONSE);
-	return status;
+	return is_read ? RRSET_OK : RRSET_MALFORMED;
 }
 
 static void accept_rrset(struct mx_answer *answer, const struct mx_rrset *rrset)
@@ -139,8 +133,6 @@ static void find_quorum(struct dns_client *client, struct dns_zone *zone, struct
 	}
 	if (answer->status != MX_LOOKUP_OK && count > 1)
 		answer->reason = failure_reason(FAILURE_SERVERS_DISAGREE);
-	if (answer->status == MX_LOOKUP_OK)
-		answer->reason = NO_REASON;
 	free(rrsets);
 }
 
@@ -198,6 +190,7 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 /* Shared between threads. Each thread writes only its own answer. */
 struct batch {
 	struct dns_client client;
+	mx_lookup_fn *look_up;
 	struct mx_result *result;
 };
 
@@ -205,19 +198,25 @@ static void look_up_entry(void *context, unsigned index)
 {
 	struct batch *batch = context;
 
-	look_up(batch->client, &batch->result->answers[index]);
+	batch->look_up(batch->client, &batch->result->answers[index]);
+}
+
+void dns_look_up_domains(const struct config *config, const struct domain_list *domains, int64_t timeout_ms,
+        mx_lookup_fn *look_up_domain, struct job_result *result)
+{
+	struct batch batch = {.look_up = look_up_domain, .result = &result->mx};
+
+	if (!dns_client_start(&batch.client, config, timeout_ms, result))
+		return;
+	for (unsigned i = 0; i < domains->count; i++) {
+		struct mx_answer *answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
+
+		snprintf(answer->domain, sizeof answer->domain, "%s", domains->names[i]);
+	}
+	parallel_for(result->mx.count, look_up_entry, &batch);
 }
 
 void job_mx_lookup(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	struct batch batch = {.result = &result->mx};
-
-	if (!dns_client_start(&batch.client, worker->config, DOMAIN_TIMEOUT_MS, result))
-		return;
-	for (unsigned i = 0; i < request->domains.count; i++) {
-		struct mx_answer *answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
-
-		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
-	}
-	parallel_for(result->mx.count, look_up_entry, &batch);
+	dns_look_up_domains(worker->config, &request->domains, DOMAIN_TIMEOUT_MS, look_up, result);
 }

@@ -10,16 +10,9 @@
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/dns/mx.h"
 #include "agent/jobs/job.h"
-#include "agent/jobs/parallel.h"
 #include "proto/util/alloc.h"
 
 enum { LOOKUP_TIMEOUT_MS = 10000, RESOLVED_HOSTS_MAX = 5 };
-
-/* Shared between threads. Each thread writes only its own answer. */
-struct batch {
-	struct dns_client client;
-	struct mx_result *result;
-};
 
 /* Returns true if `name` resolves to one of our public addresses. Sets `*has_failed` if a lookup fails. */
 static bool is_this_machine(struct dns_client *client, const char *name, bool *has_failed)
@@ -60,11 +53,8 @@ static bool query_mx(struct dns_client *client, const char *domain, struct mx_rr
 	return is_known;
 }
 
-static void look_up(void *context, unsigned index)
+static void look_up(struct dns_client client, struct mx_answer *answer)
 {
-	struct batch *batch = context;
-	struct dns_client client = batch->client;
-	struct mx_answer *answer = &batch->result->answers[index];
 	struct mx_rrset rrset = {.count = 0};
 	bool has_failed = false;
 
@@ -87,14 +77,5 @@ static void look_up(void *context, unsigned index)
 
 void job_mx_here(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	struct batch batch = {.result = &result->mx};
-
-	if (!dns_client_start(&batch.client, worker->config, LOOKUP_TIMEOUT_MS, result))
-		return;
-	for (unsigned i = 0; i < request->domains.count; i++) {
-		struct mx_answer *answer = array_add(&result->mx.answers, &result->mx.count, sizeof *answer);
-
-		snprintf(answer->domain, sizeof answer->domain, "%s", request->domains.names[i]);
-	}
-	parallel_for(result->mx.count, look_up, &batch);
+	dns_look_up_domains(worker->config, &request->domains, LOOKUP_TIMEOUT_MS, look_up, result);
 }

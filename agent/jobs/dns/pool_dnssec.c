@@ -53,31 +53,6 @@ static bool read_ds_set(const ldns_pkt *response, const char *pool, struct pool_
 	return true;
 }
 
-/*
- * Returns the first response from a parent server, or NULL. Except for NS referrals, it must be
- * authoritative: an empty response from a lame server does not prove that there is no DS record.
- */
-static ldns_pkt *query_parent(
-        struct dns_client *client, struct dns_zone *parent, const char *pool, ldns_rr_type type)
-{
-	for (unsigned i = 0; i < parent->server_count; i++) {
-		const struct dns_server *server = dns_zone_server(client, parent, i);
-
-		for (unsigned k = 0; k < server->address_count; k++) {
-			ldns_pkt *response =
-			        dns_query_server(client, &server->addresses[k], DNS_TCP, pool, type);
-
-			if (response == NULL)
-				continue;
-			if (ldns_pkt_aa(response) || type == LDNS_RR_TYPE_NS)
-				return response;
-			client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
-			ldns_pkt_free(response);
-		}
-	}
-	return NULL;
-}
-
 /* Returns the first record in the answer or the authority section, or NULL. `response` may be NULL. */
 static const ldns_rr *find_in_response(const ldns_pkt *response, const char *owner, ldns_rr_type type)
 {
@@ -160,14 +135,14 @@ static void check_parent(
 	ldns_pkt *ds = NULL, *ns;
 
 	if (dns_find_zone(client, strchr(pool, '.') + 1, &parent))
-		ds = query_parent(client, &parent, pool, LDNS_RR_TYPE_DS);
+		ds = dns_query_zone(client, &parent, pool, LDNS_RR_TYPE_DS);
 	if (ds == NULL) {
 		result->reason = client->error;
 		return;
 	}
 	result->status = DS_PARENT_UNSIGNED;
 	if (had_ds || find_in_response(ds, NULL, LDNS_RR_TYPE_RRSIG) != NULL) {
-		ns = query_parent(client, &parent, pool, LDNS_RR_TYPE_NS);
+		ns = dns_query_zone(client, &parent, pool, LDNS_RR_TYPE_NS);
 		result->ns_ttl_s = ttl_in(ns, pool, LDNS_RR_TYPE_NS);
 		result->ds_ttl_s = ttl_in(ds, pool, LDNS_RR_TYPE_DS);
 		ldns_pkt_free(ns);

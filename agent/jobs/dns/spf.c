@@ -597,7 +597,7 @@ void job_exit_host(const struct worker *worker, const struct job_request *reques
 {
 	const char *name = request->spf.domain;
 	struct spf_result *found = &result->spf;
-	struct dns_server host = {.address_count = 0};
+	struct dns_server host;
 	struct dns_client client;
 	ldns_pkt *alias;
 
@@ -608,7 +608,7 @@ void job_exit_host(const struct worker *worker, const struct job_request *reques
 		job_result_fail(result, JOB_ERROR_FAILED, client.error);
 		return;
 	}
-	dns_resolve_uncached(&client, name, &host);
+	host = dns_find_host(&client, name);
 	found->host = ldns_pkt_ancount(alias) > 0 ? EXIT_HOST_TAKEN : classify_host(&host, &request->spf);
 	ldns_pkt_free(alias);
 	check_senders(client, &request->spf, name, result);
