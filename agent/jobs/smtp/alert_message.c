@@ -3,8 +3,6 @@
 
 #include <sodium.h>
 
-#include "proto/util/buffer.h"
-
 enum {
 	SUBJECT_BYTES_MAX = 300,
 	ENCODED_WORD_BYTES = 39, /* 52 in base64; with "Subject: " and delimiters, 73 of 76 columns */
@@ -64,17 +62,15 @@ static void put_subject(struct buffer *w, struct bytes subject)
 	}
 }
 
-/* Writes the date in UTC, with English names whatever the locale (RFC 5322 3.3). */
-static void put_date(struct buffer *w, time_t date)
+void message_put_date(struct buffer *w, time_t date)
 {
-	static const char *const days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-	static const char *const months[] = {
-	        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-	struct tm utc = {.tm_mday = 1};
+	char text[sizeof "Mon, 01 Jan 2000 00:00:00 +0000"] = "";
+	struct tm utc;
 
-	gmtime_r(&date, &utc);
-	buffer_printf(w, "Date: %s, %d %s %d %02d:%02d:%02d +0000\r\n", days[utc.tm_wday], utc.tm_mday,
-	        months[utc.tm_mon], utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
+	/* meshd stays in the C locale, so the names of day and month are English (RFC 5322 3.3). */
+	if (gmtime_r(&date, &utc) != NULL)
+		strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S +0000", &utc);
+	buffer_append_texts(w, "Date: ", text, "\r\n");
 }
 
 static void put_line(struct buffer *w, struct bytes line, bool allows_8bit)
@@ -107,7 +103,7 @@ char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 {
 	struct buffer w = {.max = SIZE_MAX};
 
-	put_date(&w, alert->date);
+	message_put_date(&w, alert->date);
 	if (alert->from != NULL)
 		buffer_append_texts(&w, "From: meshd <", alert->from, ">\r\n");
 	else

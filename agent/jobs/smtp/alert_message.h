@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <time.h>
 
-#include "proto/util/bytes.h"
+#include "proto/util/buffer.h"
 
 struct alert_message {
 	const char *host; /* our name, for From and Message-ID */
@@ -25,3 +25,6 @@ struct alert_message {
  * `allows_8bit`.
  */
 char *alert_message_format(const struct alert_message *alert, bool allows_8bit);
+
+/* Appends a Date header in UTC. */
+void message_put_date(struct buffer *w, time_t date);

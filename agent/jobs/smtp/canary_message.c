@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "agent/jobs/smtp/alert_message.h"
 #include "proto/util/buffer.h"
 
 enum { MESSAGE_ID_BYTES = 12 };
@@ -14,16 +15,11 @@ char *canary_message_format(const struct canary_request *canary, time_t date)
 {
 	struct buffer w = {.max = SIZE_MAX};
 	uint8_t id[MESSAGE_ID_BYTES];
-	char id_text[2 * sizeof id + 1], date_text[sizeof "Mon, 01 Jan 2000 00:00:00 +0000"] = "";
-	struct tm utc;
+	char id_text[2 * sizeof id + 1];
 
 	randombytes_buf(id, sizeof id);
 	sodium_bin2hex(id_text, sizeof id_text, id, sizeof id);
-	/* meshd stays in the C locale, so the names of day and month are English (RFC 5322 3.3). */
-	if (gmtime_r(&date, &utc) != NULL)
-		strftime(date_text, sizeof date_text, "%a, %d %b %Y %H:%M:%S +0000", &utc);
-
-	buffer_append_texts(&w, "Date: ", date_text, "\r\n");
+	message_put_date(&w, date);
 	buffer_append_texts(&w, "From: Mail path test <" CANARY_LOCAL_PART "@", author_domain, ">\r\n");
 	buffer_append_texts(&w, "To: <" CANARY_LOCAL_PART "@", canary->domain, ">\r\n");
 	buffer_append_texts(&w, "Subject: Test of the mail path\r\n");
