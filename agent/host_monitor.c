@@ -93,7 +93,7 @@ static void poll_public_address(struct agent *agent)
 static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 {
 	const struct settings *settings = &agent->config.settings;
-	uint16_t home_port = settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
+	uint16_t home_port = home_server_port(&settings->home_server);
 	const struct endpoint servers[WATCHED_SERVERS] = {{settings->vpn.address, SMTP_PORT},
 	        {settings->vpn.address, settings->ingress.port}, {loopback_address, home_port}};
 	bool has_changed = false, has_started = false;

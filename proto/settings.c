@@ -136,15 +136,15 @@ bool settings_home_is_local(const struct settings *settings)
 	       (address_parse(host, strlen(host), &address) == RESULT_OK && address_is_loopback(&address));
 }
 
-static uint16_t port_of(const struct home_server *home)
+uint16_t home_server_port(const struct home_server *home)
 {
 	return home->port != 0 ? home->port : 25;
 }
 
 bool settings_home_equal(const struct home_server *a, const struct home_server *b)
 {
-	return strcmp(a->host, b->host) == 0 && port_of(a) == port_of(b) && a->uses_proxy == b->uses_proxy &&
-	       a->is_container == b->is_container;
+	return strcmp(a->host, b->host) == 0 && home_server_port(a) == home_server_port(b) &&
+	       a->uses_proxy == b->uses_proxy && a->is_container == b->is_container;
 }
 
 const uint8_t *settings_static_route(const struct settings *settings, const char *domain)

@@ -302,7 +302,7 @@ json_t *json_config_error(const struct paths *paths, const struct config_error *
 /* Adds the parts of the `home` setting that meshctl needs to print a suggested fix. */
 static void add_home(json_t *object, const struct home_server *home)
 {
-	unsigned port = home->port != 0 ? home->port : SMTP_PORT;
+	unsigned port = home_server_port(home);
 
 	set(object, "home",
 	        json_sprintf("%s %u%s", home->host[0] != '\0' ? home->host : "localhost", port,

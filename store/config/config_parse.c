@@ -298,7 +298,7 @@ static bool home_is_at_own_address(const struct settings *settings)
 static bool check_home_is_not_relay(struct parser *p)
 {
 	const struct settings *settings = p->settings;
-	uint16_t port = settings->home_server.port != 0 ? settings->home_server.port : RELAY_PORT;
+	uint16_t port = home_server_port(&settings->home_server);
 
 	if (settings->relay && settings->domain_count > 0 && home_is_at_own_address(settings) &&
 	        settings_is_relay_port(port))

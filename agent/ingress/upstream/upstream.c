@@ -91,7 +91,7 @@ bool upstream_is_local(const struct settings *settings)
 
 uint16_t upstream_port(const struct settings *settings)
 {
-	return settings->home_server.port != 0 ? settings->home_server.port : SMTP_PORT;
+	return home_server_port(&settings->home_server);
 }
 
 struct upstream_request upstream_probe_of(const char *domain)

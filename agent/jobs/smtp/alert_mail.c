@@ -285,7 +285,7 @@ static bool deliver_to_home_server(struct delivery *delivery, const struct confi
 	struct address address;
 	struct dns_client dns;
 
-	delivery->port = home->port != 0 ? home->port : SMTP_PORT;
+	delivery->port = home_server_port(home);
 	delivery->uses_proxy = home->uses_proxy;
 	if (home->host[0] == '\0')
 		return deliver_to_address(delivery, &loopback_address);

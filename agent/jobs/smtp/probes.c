@@ -65,7 +65,7 @@ static bool is_stock_name(const char *name)
 static bool is_own_server(const struct settings *settings, const char *name)
 {
 	const struct home_server *home = &settings->home_server;
-	struct endpoint server = {loopback_address, home->port != 0 ? home->port : SMTP_PORT};
+	struct endpoint server = {loopback_address, home_server_port(home)};
 	struct smtp_session session;
 
 	if (is_stock_name(name))
