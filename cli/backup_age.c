@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/render/text.h"
 #include "store/config/config_files.h"
 #include "store/identity.h"
 
@@ -47,8 +48,6 @@ void backup_age_forget(const struct paths *paths)
 void backup_age_print(const struct paths *paths)
 {
 	time_t made_s = modified_s(paths, BACKUP_DATE_FILE), newest_s = made_s;
-	char date[sizeof "2026-12-31 23:59"];
-	struct tm local;
 
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		time_t changed_s = modified_s(paths, config_file_names[file]);
@@ -56,12 +55,12 @@ void backup_age_print(const struct paths *paths)
 		if (changed_s > newest_s)
 			newest_s = changed_s;
 	}
-	if (localtime_r(&newest_s, &local) == NULL || strftime(date, sizeof date, "%F %R", &local) == 0)
-		snprintf(date, sizeof date, "?");
+	struct label date = time_label(newest_s, false);
+
 	if (newest_s == made_s)
-		print(_("The backup was made on %s.\n"), date);
+		print(_("The backup was made on %s.\n"), date.text);
 	else
-		print(_("The backup has no date. Its configuration was last changed on %s.\n"), date);
+		print(_("The backup has no date. Its configuration was last changed on %s.\n"), date.text);
 }
 
 /* Version 1.x didn't record backups, so assume that any server over a day old may have one. */

@@ -12,6 +12,7 @@
 
 #include "cli/control_client.h"
 #include "cli/net_option.h"
+#include "cli/render/text.h"
 #include "proto/types/idn.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -174,13 +175,10 @@ bool edit_line(
 
 static bool takes_domain(const char *setting)
 {
-	static const char *const settings[] = {"alert_to", "helo_name", "home", "pool", "public_address"};
+	static const char *const settings[] = {
+	        "alert_to", "helo_name", "home", "pool", "public_address", NULL};
 
-	for (size_t i = 0; i < ARRAY_COUNT(settings); i++) {
-		if (strcmp(setting, settings[i]) == 0)
-			return true;
-	}
-	return false;
+	return words_contain(settings, setting);
 }
 
 void setting_to_ascii(const char *setting, char *value, size_t size)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/config_edit.h"
+#include "cli/render/text.h"
 #include "proto/util/alloc.h"
 #include "store/config/spelling.h"
 #include "store/file.h"
@@ -189,11 +190,7 @@ static unsigned print_difference(const char *sign, const json_t *lines, const js
 	unsigned count = 0;
 
 	for (size_t i = 0; i < json_array_size(lines); i++) {
-		bool is_common = false;
-
-		for (size_t k = 0; k < json_array_size(others); k++)
-			is_common |= json_equal(json_array_get(lines, i), json_array_get(others, k)) != 0;
-		if (is_common)
+		if (list_contains(others, json_array_get(lines, i)))
 			continue;
 		print("%s %s %s" STYLE_END "\n", sign, line_field(lines, i, "setting"),
 		        line_field(lines, i, "value"));

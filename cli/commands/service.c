@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/render/text.h"
 #include "cli/script.h"
 #include "store/vpn_config.h"
 
@@ -17,21 +18,12 @@ struct unit {
 	bool has_own_journal;
 };
 
-static bool is_service(const char *word)
-{
-	for (const char *const *name = service_names; *name != NULL; name++) {
-		if (strcmp(word, *name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Finds the systemd unit for `service`. Prints an error if this server has no such service. */
 static enum exit_status find_unit(const struct paths *paths, const char *service, struct unit *out)
 {
 	const char *prefix = strcmp(service, "meshd") == 0 ? "" : "meshd-";
 
-	if (!is_service(service))
+	if (!words_contain(service_names, service))
 		return fail_as(ERROR_INVALID_VALUE, "meshctl service restart --help",
 		        _("unknown service \"%s\""), service);
 	if (strcmp(service, "relay") == 0 && access(paths->relay_queue, F_OK) != 0)

@@ -10,6 +10,7 @@
 #include "cli/commands/friends.h"
 #include "cli/commands/init.h"
 #include "cli/relay_stamp.h"
+#include "cli/render/text.h"
 #include "cli/script.h"
 #include "proto/types/idn.h"
 #include "proto/util/assert.h"
@@ -23,15 +24,6 @@ enum {
 
 const char *const setup_parts[] = {
         "home", "relay", "exit", "outbound", "publisher", "vpn", "mx-key", "certificate", "web", NULL};
-
-static bool is_part(const char *name)
-{
-	for (const char *const *part = setup_parts; *part != NULL; part++) {
-		if (strcmp(name, *part) == 0)
-			return true;
-	}
-	return false;
-}
 
 static enum exit_status fail_part(const char *name)
 {
@@ -244,7 +236,7 @@ enum exit_status command_setup(struct cli *cli)
 {
 	const char *part = cli->argv[0];
 
-	if (!is_part(part))
+	if (!words_contain(setup_parts, part))
 		return fail_part(part);
 	if (cli->argc > 1 && (!takes_arguments(part) || cli_option(cli, "--print") != NULL))
 		return fail_as(ERROR_USAGE, "", _("unexpected argument \"%s\""), cli->argv[1]);
@@ -276,7 +268,7 @@ enum exit_status command_undo(struct cli *cli)
 	struct config config;
 	enum exit_status status = EXIT_FAILED;
 
-	if (cli->argc > 0 && !is_part(cli->argv[0]))
+	if (cli->argc > 0 && !words_contain(setup_parts, cli->argv[0]))
 		return fail_part(cli->argv[0]);
 	if (load_config(cli, &config))
 		status = script_run_with_input(cli, &config, "undo.sh", arguments, input);

@@ -29,13 +29,7 @@ enum { POLL_INTERVAL_S = 10 };
 /* Returns a borrowed reference to the friend's entry in meshd's member list, or NULL. */
 static const json_t *find_entry(const json_t *members, const struct friend *friend)
 {
-	struct key_text key = key_text(friend->key);
-
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		if (strcmp(field_text(json_array_get(members, i), "key"), key.text) == 0)
-			return json_array_get(members, i);
-	}
-	return NULL;
+	return find_by_field(members, "key", key_text(friend->key).text);
 }
 
 /* Appends the address `text` if it is public and not among the friend's VPN hosts. */
@@ -51,15 +45,6 @@ static void add_address(
 			return;
 	}
 	buffer_append_texts(line, " ", address_text(&address).text);
-}
-
-static bool is_member_address(const json_t *members, const char *text)
-{
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		if (strcmp(field_text(json_array_get(members, i), "public4"), text) == 0)
-			return true;
-	}
-	return false;
 }
 
 /*
@@ -83,7 +68,7 @@ static void add_pool_address(struct buffer *line, const struct settings *setting
 	struct address address = local_address_of(found->ai_addr);
 
 	freeaddrinfo(found);
-	if (!is_member_address(members, address_text(&address).text))
+	if (find_by_field(members, "public4", address_text(&address).text) == NULL)
 		add_address(line, settings, friend, address_text(&address).text);
 }
 

@@ -66,13 +66,7 @@ struct label roles_label(const json_t *member, const char *none)
 
 bool member_lists(const json_t *member, const char *list, const json_t *other)
 {
-	const json_t *keys = json_object_get(member, list), *key = json_object_get(other, "key");
-
-	for (size_t i = 0; i < json_array_size(keys); i++) {
-		if (json_equal(json_array_get(keys, i), key))
-			return true;
-	}
-	return false;
+	return list_contains(json_object_get(member, list), json_object_get(other, "key"));
 }
 
 int member_compare(const json_t *a, const json_t *b)

@@ -116,14 +116,8 @@ static bool is_queue_known(const json_t *view)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
 
-	for (size_t i = 0; i < json_array_size(warnings); i++) {
-		const json_t *warning = json_array_get(warnings, i);
-
-		if (field_equals(warning, "code", "queue_listing_failed") ||
-		        field_equals(warning, "code", "relay_mta_down"))
-			return false;
-	}
-	return true;
+	return find_by_field(warnings, "code", "queue_listing_failed") == NULL &&
+	       find_by_field(warnings, "code", "relay_mta_down") == NULL;
 }
 
 static void print_relaying_row(struct summary *summary, const json_t *view)

@@ -43,6 +43,24 @@ const json_t *find_by_field(const json_t *list, const char *name, const char *va
 	return NULL;
 }
 
+bool list_contains(const json_t *list, const json_t *wanted)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		if (json_equal(json_array_get(list, i), wanted))
+			return true;
+	}
+	return false;
+}
+
+bool words_contain(const char *const *words, const char *word)
+{
+	for (; *words != NULL; words++) {
+		if (strcmp(*words, word) == 0)
+			return true;
+	}
+	return false;
+}
+
 long long field_integer(const json_t *object, const char *name)
 {
 	return json_integer_value(json_object_get(object, name));
@@ -226,10 +244,8 @@ const char *state_style(const char *state)
 {
 	static const char *const good[] = {"mail_arrives", "relaying", "publishing", "verified", NULL};
 
-	for (const char *const *each = good; *each != NULL; each++) {
-		if (strcmp(state, *each) == 0)
-			return STYLE_GOOD;
-	}
+	if (words_contain(good, state))
+		return STYLE_GOOD;
 	return strcmp(state, "failing") == 0 || strcmp(state, "broken") == 0 ? STYLE_BAD : STYLE_WARNING;
 }
 

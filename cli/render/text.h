@@ -27,6 +27,12 @@ bool field_equals(const json_t *object, const char *name, const char *value);
 /* Returns the first object in `list` whose field `name` is the string `value`, or NULL. */
 const json_t *find_by_field(const json_t *list, const char *name, const char *value);
 
+/* Returns true if the array `list` has an item that equals `wanted`. */
+bool list_contains(const json_t *list, const json_t *wanted);
+
+/* Returns true if `word` is one of `words`, which end with NULL. */
+bool words_contain(const char *const *words, const char *word);
+
 /* Returns the field `name` of `object` if it is an object itself, else NULL. */
 json_t *field_object(const json_t *object, const char *name);
 

@@ -16,6 +16,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"
+#include "store/lines.h"
 
 #define INDEX_FILE "rescued"
 
@@ -69,14 +70,11 @@ static bool read_index(struct maildir *maildir)
 {
 	char *text = file_read_at(maildir->directory, INDEX_FILE), *rest = text;
 	struct rescue_digest digest;
-	size_t length;
 
 	if (text == NULL)
 		return false;
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
-		if (sodium_hex2bin(
-		            digest.bytes, RESCUE_DIGEST_SIZE, line, strlen(line), NULL, &length, NULL) == 0 &&
-		        length == RESCUE_DIGEST_SIZE)
+		if (field_hex(text_bytes(line), digest.bytes, RESCUE_DIGEST_SIZE))
 			*(struct rescue_digest *)array_add(
 			        &maildir->digests, &maildir->digest_count, sizeof digest) = digest;
 	}
