@@ -5,14 +5,10 @@
 
 #include "cli/i18n.h"
 #include "cli/render/age.h"
+#include "cli/render/table.h"
 #include "cli/render/text.h"
 
-enum { COLUMN_NAME, COLUMN_STATE, COLUMN_DNS, COLUMN_TEST, COLUMN_MESSAGES, COLUMN_COUNT };
-enum { COLUMN_GAP = 2, LISTING_NAME_WIDTH = 14 };
-
-struct row {
-	struct label cells[COLUMN_COUNT];
-};
+enum { LISTING_NAME_WIDTH = 14 };
 
 /* Maps a relay's status (proto/membership/relay_decision.h) to the reason it counts as failing. */
 static const struct code_text problems[] = {
@@ -55,60 +51,24 @@ static void print_withdrawal_note(FILE *out, const json_t *view, const json_t *r
 		        code_text_get(problems, standing));
 }
 
-static void set_cell(struct row *row, int column, const char *text)
-{
-	snprintf(row->cells[column].text, sizeof row->cells[column].text, "%s", text);
-}
-
-static struct row header_row(void)
-{
-	struct row row;
-
-	set_cell(&row, COLUMN_NAME, "RELAY");
-	set_cell(&row, COLUMN_STATE, _("STATUS"));
-	set_cell(&row, COLUMN_DNS, _("IN DNS"));
-	set_cell(&row, COLUMN_TEST, _("LAST TEST"));
-	set_cell(&row, COLUMN_MESSAGES, _("MESSAGES (30 DAYS)"));
-	return row;
-}
-
 /* `total` is the number of messages delivered by all relays. */
-static struct row relay_row(const json_t *view, const json_t *relay, double total)
+static void print_row(FILE *out, const json_t *view, const json_t *relay, double total)
 {
 	long long listed_by = field_integer(relay, "name_servers");
 	long long name_servers = field_integer(view, "name_server_count");
 	long long messages = field_integer(relay, "messages");
 	bool is_tested = json_object_get(relay, "canary_age_s") != NULL;
-	struct row row;
 
-	set_cell(&row, COLUMN_NAME, member_label(relay).text);
-	set_cell(&row, COLUMN_STATE, evidence_word(relay_state(relay)));
-	set_cell(&row, COLUMN_DNS, field_flag(relay, "in_dns") ? _("yes") : _("no"));
-	set_cell(&row, COLUMN_TEST, is_tested ? ago_label(field_integer(relay, "canary_age_s")).text : "-");
-	set_cell(&row, COLUMN_MESSAGES, "0");
+	fprintf(out, "%s\t%s\t", member_label(relay).text, evidence_word(relay_state(relay)));
 	if (listed_by > 0 && listed_by < name_servers)
-		snprintf(row.cells[COLUMN_DNS].text, sizeof(struct label), _("%lld of %lld servers"),
-		        listed_by, name_servers);
+		fprintf(out, _("%lld of %lld servers"), listed_by, name_servers);
+	else
+		fputs(field_flag(relay, "in_dns") ? _("yes") : _("no"), out);
+	fprintf(out, "\t%s\t", is_tested ? ago_label(field_integer(relay, "canary_age_s")).text : "-");
 	if (messages > 0 && total > 0)
-		snprintf(row.cells[COLUMN_MESSAGES].text, sizeof(struct label), "%lld (%.0f%%)", messages,
-		        100 * (double)messages / total);
-	return row;
-}
-
-static void widen_columns(int widths[COLUMN_COUNT], struct row row)
-{
-	for (int i = 0; i < COLUMN_COUNT; i++) {
-		int width = text_width(row.cells[i].text, strlen(row.cells[i].text));
-
-		widths[i] = width > widths[i] ? width : widths[i];
-	}
-}
-
-static void print_row(FILE *out, const int widths[COLUMN_COUNT], struct row row)
-{
-	for (int i = 0; i < COLUMN_MESSAGES; i++)
-		print_cell(out, row.cells[i].text, widths[i] + COLUMN_GAP);
-	fprintf(out, "%s\n", row.cells[COLUMN_MESSAGES].text);
+		fprintf(out, "%lld (%.0f%%)\n", messages, 100 * (double)messages / total);
+	else
+		fputs("0\n", out);
 }
 
 void print_queue_lifetimes(FILE *out, const json_t *view)
@@ -136,28 +96,27 @@ void print_queue_lifetimes(FILE *out, const json_t *view)
 void print_relay_lines(FILE *out, const json_t *view)
 {
 	const json_t *relays = json_object_get(view, "relay_paths");
-	int widths[COLUMN_COUNT] = {0};
+	struct table table;
 	double total = 0;
 
 	if (json_array_size(relays) == 0)
 		return;
 	for (size_t i = 0; i < json_array_size(relays); i++)
 		total += (double)field_integer(json_array_get(relays, i), "messages");
-	widen_columns(widths, header_row());
-	for (size_t i = 0; i < json_array_size(relays); i++)
-		widen_columns(widths, relay_row(view, json_array_get(relays, i), total));
-	fputc('\n', out);
-	print_row(out, widths, header_row());
+	table_init(&table);
+	fprintf(table.rows, "\nRELAY\t%s\t%s\t%s\t%s\n", _("STATUS"), _("IN DNS"), _("LAST TEST"),
+	        _("MESSAGES (30 DAYS)"));
 	for (size_t i = 0; i < json_array_size(relays); i++) {
 		const json_t *relay = json_array_get(relays, i);
 
-		print_row(out, widths, relay_row(view, relay, total));
-		print_withdrawal_note(out, view, relay);
+		print_row(table.rows, view, relay, total);
+		print_withdrawal_note(table.rows, view, relay);
 		if (json_object_get(relay, "outside_mail_age_s") != NULL)
-			fprintf(out,
+			fprintf(table.rows,
 			        _("  No member can test its port 25, but it received outside mail %s.\n"),
 			        ago_label(field_integer(relay, "outside_mail_age_s")).text);
 	}
+	table_print(&table, out);
 	if (json_array_size(relays) == 1 && field_flag(json_array_get(relays, 0), "is_self"))
 		print_wrapped(out, 0,
 		        _("You have no backup MX yet. If this machine goes down, senders will retry for only "

@@ -20,9 +20,10 @@ static void measure_columns(const char *cell, int widths[COLUMNS_MAX])
 	for (unsigned column = 0; *cell != '\0';) {
 		size_t length = strcspn(cell, "\t\n");
 		int width = text_width(cell, length);
+		bool is_note = column == 0 && cell[length] == '\n';
 
 		INVARIANT(column < COLUMNS_MAX && cell[length] != '\0');
-		if (width > widths[column] && width <= ALIGNED_WIDTH_MAX)
+		if (!is_note && width > widths[column] && width <= ALIGNED_WIDTH_MAX)
 			widths[column] = width;
 		column = cell[length] == '\t' ? column + 1 : 0;
 		cell += length + 1;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Tables whose columns are as wide as their contents. Aborts when out of memory.
+ * Tables whose columns are as wide as their contents. A line without tabs is a note, which does not affect
+ * the columns. Aborts when out of memory.
  */
 #pragma once
 
