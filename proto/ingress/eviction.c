@@ -18,11 +18,6 @@ static int compare_networks(const void *a, const void *b)
 	return address_compare(a, b);
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
 static struct network_usage *usage_of(struct quarantine_index *index, const struct address *network)
 {
 	struct network_usage *usage;
@@ -46,8 +41,7 @@ void quarantine_index_fini(struct quarantine_index *index)
 void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTINE_ID_SIZE], int64_t time_s,
         const struct address *client, uint64_t size, unsigned recipients)
 {
-	unsigned position =
-	        sorted_lower_bound(index->items, index->count, sizeof *index->items, id, compare_ids);
+	unsigned position = sorted_lower_bound(index->items, index->count, sizeof *index->items, id, by_name);
 	struct quarantine_item *item = array_insert(&index->items, &index->count, position, sizeof *item);
 	struct network_usage *usage;
 
