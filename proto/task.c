@@ -189,13 +189,11 @@ void task_add_subject(const struct context *ctx, enum job type, const struct sub
 {
 	struct schedule *schedule = &ctx->tasks->schedules[type];
 	struct entry *entry;
-	unsigned index;
 
 	if (find(ctx, type, subject->name) != NULL)
 		return;
-	index = sorted_lower_bound(
-	        schedule->entries, schedule->count, sizeof *entry, &subject->name, by_subject);
-	entry = array_insert(&schedule->entries, &schedule->count, index, sizeof *entry);
+	entry = sorted_insert(
+	        &schedule->entries, &schedule->count, sizeof *entry, &subject->name, by_subject);
 	entry_init(ctx, type, entry, subject->name);
 	set_owner(ctx, entry, subject);
 }

@@ -50,10 +50,9 @@ static struct alert *get_or_insert(struct alerts *alerts, const char *id)
 {
 	size_t size = sizeof *alerts->list;
 	struct alert *alert = sorted_find(alerts->list, alerts->count, size, id, by_name);
-	unsigned index = sorted_lower_bound(alerts->list, alerts->count, size, id, by_name);
 
 	if (alert == NULL) {
-		alert = array_insert(&alerts->list, &alerts->count, index, size);
+		alert = sorted_insert(&alerts->list, &alerts->count, size, id, by_name);
 		snprintf(alert->id, sizeof alert->id, "%s", id);
 	}
 	return alert;

@@ -41,8 +41,7 @@ void quarantine_index_fini(struct quarantine_index *index)
 void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTINE_ID_SIZE], int64_t time_s,
         const struct address *client, uint64_t size, unsigned recipients)
 {
-	unsigned position = sorted_lower_bound(index->items, index->count, sizeof *index->items, id, by_name);
-	struct quarantine_item *item = array_insert(&index->items, &index->count, position, sizeof *item);
+	struct quarantine_item *item = sorted_insert(&index->items, &index->count, sizeof *item, id, by_name);
 	struct network_usage *usage;
 
 	memcpy(item->id, id, sizeof item->id);

@@ -14,13 +14,7 @@ void relay_roster_fini(struct relay_roster *roster)
 
 static struct admitted_relay *get_or_add(struct relay_roster *roster, const uint8_t key[KEY_SIZE])
 {
-	unsigned index = sorted_lower_bound(roster->list, roster->count, sizeof *roster->list, key, by_key);
-
-	if (index == roster->count || memcmp(roster->list[index].key, key, KEY_SIZE) != 0) {
-		array_insert(&roster->list, &roster->count, index, sizeof *roster->list);
-		memcpy(roster->list[index].key, key, KEY_SIZE);
-	}
-	return &roster->list[index];
+	return sorted_get_or_insert(&roster->list, &roster->count, sizeof *roster->list, key);
 }
 
 void relay_roster_restore(struct relay_roster *roster, const struct admitted_relay *relay)

@@ -89,10 +89,8 @@ static void charge_accounts(struct probe_budget *budget, const uint8_t sponsor[K
 		struct probe_account *account = find_account(budget, &wanted);
 
 		if (account == NULL) {
-			unsigned index = sorted_lower_bound(
-			        budget->accounts, budget->count, sizeof wanted, &wanted, compare_accounts);
-
-			account = array_insert(&budget->accounts, &budget->count, index, sizeof wanted);
+			account = sorted_insert(
+			        &budget->accounts, &budget->count, sizeof wanted, &wanted, compare_accounts);
 			*account = wanted;
 		}
 		token_bucket_charge(&account->bucket, now_ms, probes * rates[scope].cost_ms);

@@ -16,9 +16,8 @@ void moved_domains_fini(struct moved_domains *moved)
 
 static struct moved_domain *insert(struct moved_domains *moved, const char *domain)
 {
-	unsigned index =
-	        sorted_lower_bound(moved->list, moved->count, sizeof *moved->list, domain, by_name_at);
-	struct moved_domain *entry = array_insert(&moved->list, &moved->count, index, sizeof *entry);
+	struct moved_domain *entry =
+	        sorted_insert(&moved->list, &moved->count, sizeof *moved->list, domain, by_name_at);
 
 	text_set(&entry->domain, text_bytes(domain));
 	return entry;

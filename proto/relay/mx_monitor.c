@@ -123,10 +123,9 @@ void mx_monitor_add_domain(
         struct mx_monitor *monitor, const struct context *ctx, const struct mx_target *target)
 {
 	struct mx_status status = new_status(ctx, target->domain);
-	unsigned index =
-	        sorted_lower_bound(monitor->list, monitor->count, sizeof status, status.domain, by_name_at);
 
-	*(struct mx_status *)array_insert(&monitor->list, &monitor->count, index, sizeof status) = status;
+	*(struct mx_status *)sorted_insert(
+	        &monitor->list, &monitor->count, sizeof status, status.domain, by_name_at) = status;
 	task_add_subject(
 	        ctx, JOB_MX_LOOKUP, &(struct subject){.name = target->domain, .owner = target->claimant});
 }

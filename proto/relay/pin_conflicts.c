@@ -35,10 +35,8 @@ static void select_if_better(struct pin_conflicts *conflicts, const struct chose
 	        sorted_find(conflicts->list, conflicts->count, size, candidate, by_address_and_port);
 
 	if (chosen == NULL) {
-		unsigned index = sorted_lower_bound(
-		        conflicts->list, conflicts->count, size, candidate, by_address_and_port);
-
-		chosen = array_insert(&conflicts->list, &conflicts->count, index, size);
+		chosen = sorted_insert(
+		        &conflicts->list, &conflicts->count, size, candidate, by_address_and_port);
 		*chosen = *candidate;
 	} else if (candidate->is_current && !chosen->is_current) {
 		*chosen = *candidate;

@@ -91,9 +91,8 @@ bool route_has_owner(const struct route *route)
 
 struct route *route_table_insert(struct routes *routes, const char *domain)
 {
-	unsigned index =
-	        sorted_lower_bound(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
-	struct route *route = array_insert(&routes->list, &routes->count, index, sizeof *route);
+	struct route *route =
+	        sorted_insert(&routes->list, &routes->count, sizeof *routes->list, domain, by_name_at);
 
 	text_set(&route->domain, text_bytes(domain));
 	route->state = ROUTE_ACTIVE;

@@ -76,10 +76,7 @@ static struct friend_recipients *put_list(struct recipient_maps *maps, const str
 	struct friend_recipients *list = find_list(maps, domain->text);
 
 	if (list == NULL) {
-		unsigned index =
-		        sorted_lower_bound(maps->list, maps->count, sizeof *list, domain->text, by_name);
-
-		list = array_insert(&maps->list, &maps->count, index, sizeof *list);
+		list = sorted_insert(&maps->list, &maps->count, sizeof *list, domain->text, by_name);
 		memcpy(list->domain, domain->text, sizeof list->domain);
 	} else if (memcmp(list->member, member, KEY_SIZE) == 0 &&
 	           bytes_equal(local_parts_of(list), local_parts)) {

@@ -29,6 +29,14 @@ unsigned sorted_dedupe(void *array, size_t count, size_t size, order_fn order)
 	return (unsigned)unique;
 }
 
+void *sorted_insert(void *array, unsigned *count, size_t size, const void *key, order_fn order)
+{
+	const void *elements;
+
+	memcpy(&elements, array, sizeof elements);
+	return array_insert(array, count, sorted_lower_bound(elements, *count, size, key, order), size);
+}
+
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key)
 {
 	const void *elements;
@@ -37,8 +45,7 @@ void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint
 	memcpy(&elements, array, sizeof elements);
 	element = sorted_find(elements, *count, size, key, by_key);
 	if (element == NULL) {
-		element = array_insert(
-		        array, count, sorted_lower_bound(elements, *count, size, key, by_key), size);
+		element = sorted_insert(array, count, size, key, by_key);
 		memcpy(element, key, SORTED_KEY_SIZE);
 	}
 	return element;

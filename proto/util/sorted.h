@@ -78,6 +78,10 @@ static inline void *sorted_find(
  */
 void *sorted_get_or_insert(void *array, unsigned *count, size_t size, const uint8_t *key);
 
+/* Like array_insert(), at the position where `key` belongs. The caller stores the key in the new element. */
+void *sorted_insert(void *array, unsigned *count, size_t size, const void *key, order_fn order)
+        __attribute__((returns_nonnull));
+
 /*
  * Like sorted_find(), for a series of searches in ascending order, which together take linear time at most.
  * `*position` is 0 for the first search, and is left at the lower bound of `wanted`.
