@@ -69,34 +69,31 @@ struct event_record event_record_of(const struct event *event)
 	return record;
 }
 
-/*
- * Returns the locally configured name for `key`, or "". The name in the member's card is not used, because it
- * could impersonate a friend.
- */
-static const char *operator_name_for(const struct context *ctx, const uint8_t *key)
+const char *context_name_of(const struct context *ctx, const uint8_t *key)
 {
 	const struct friend *friend;
 	const struct blocked *blocked;
 
 	if (key == NULL || ctx->settings == NULL)
-		return "";
+		return NULL;
 	if (memcmp(key, ctx->key, KEY_SIZE) == 0)
 		return ctx->settings->name;
 	friend = settings_friend_or_former(ctx->settings, key);
 	if (friend != NULL)
 		return friend->name;
 	blocked = settings_blocked(ctx->settings, key);
-	return blocked != NULL ? blocked->name : "";
+	return blocked != NULL ? blocked->name : NULL;
 }
 
 static void emit_event(struct context *ctx, const struct event *event, enum event_code suppressed)
 {
 	struct event_record record = event_record_of(event);
 	struct effect *effect = context_emit(ctx, EFFECT_LOG, NULL);
+	const char *member = context_name_of(ctx, event->member), *relay = context_name_of(ctx, event->relay);
 
 	record.suppressed = suppressed;
-	snprintf(record.member.name, sizeof record.member.name, "%s", operator_name_for(ctx, event->member));
-	snprintf(record.relay.name, sizeof record.relay.name, "%s", operator_name_for(ctx, event->relay));
+	snprintf(record.member.name, sizeof record.member.name, "%s", member != NULL ? member : "");
+	snprintf(record.relay.name, sizeof record.relay.name, "%s", relay != NULL ? relay : "");
 	effect->data = array_copy(&record, 1, sizeof record);
 	effect->length = sizeof record;
 }

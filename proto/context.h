@@ -42,6 +42,12 @@ struct effect *context_emit(struct context *ctx, enum effect_type type, struct b
 /* Queues an EFFECT_PERSIST with a copy of `value`. An empty value deletes the entry. */
 void context_persist(struct context *ctx, const char *name, struct bytes value);
 
+/*
+ * Returns the locally configured name for `key`, or NULL if it has none or is NULL. The name in the member's
+ * card is not used, because it could impersonate a friend.
+ */
+const char *context_name_of(const struct context *ctx, const uint8_t *key);
+
 /* Records a change or failure, which makes checks run more often for a while (util/steady_state.h). */
 static inline void context_note_change(struct context *ctx)
 {

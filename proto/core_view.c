@@ -89,20 +89,6 @@ struct exit_report core_view_exit(const struct core *core, const uint8_t *friend
 
 /* --- Members --- */
 
-/* Returns the locally configured name for `key`, or NULL. */
-static const char *configured_name(const struct core *core, const uint8_t key[KEY_SIZE])
-{
-	const struct settings *settings = core->ctx.settings;
-	const struct friend *friend = settings_friend_or_former(settings, key);
-	const struct blocked *blocked = settings_blocked(settings, key);
-
-	if (memcmp(key, core->ctx.key, KEY_SIZE) == 0)
-		return settings->name;
-	if (friend != NULL)
-		return friend->name;
-	return blocked != NULL ? blocked->name : NULL;
-}
-
 /* Adds to `view` the relays that `member` selects and that serve it; that may include the member itself. */
 static void add_serving_relays(const struct core *core, const struct member *member, struct member_view *view)
 {
@@ -143,7 +129,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 	const struct friend *friend = settings_friend(core->ctx.settings, key);
 	struct member_view view = {
 	        .key = key,
-	        .name = configured_name(core, key),
+	        .name = context_name_of(&core->ctx, key),
 	        .listed = friend != NULL ? &friend->endpoint : NULL,
 	        .distance = member != NULL ? member->distance : DISTANCE_INFINITE,
 	        .last_seen_age_s = -1,
@@ -181,7 +167,7 @@ struct member_view core_view_member(const struct core *core, const uint8_t key[K
 			view.beacon = &member->beacon;
 	}
 	if (view.name == NULL) {
-		const char *sponsor = member != NULL ? configured_name(core, member->sponsor) : NULL;
+		const char *sponsor = member != NULL ? context_name_of(&core->ctx, member->sponsor) : NULL;
 
 		view.name = view.card != NULL ? view.card->name : "-";
 		view.sponsor = sponsor != NULL ? sponsor : "?";
@@ -255,7 +241,7 @@ static bool is_ambiguous(const struct core *core, const uint8_t key[KEY_SIZE], c
 {
 	for (unsigned i = 0; i < core->members.count; i++) {
 		const struct member *other = core->members.list[i];
-		const char *name = configured_name(core, other->key);
+		const char *name = context_name_of(&core->ctx, other->key);
 
 		if (memcmp(other->key, key, KEY_SIZE) == 0)
 			continue;

@@ -9,8 +9,6 @@
 #include "proto/util/reason.h"
 #include "store/local_addresses.h"
 
-const struct address loopback_address = {.length = ADDRESS_V4_BYTES, .bytes = {127, 0, 0, 1}};
-
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
 {
 	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};

@@ -13,8 +13,6 @@
 
 enum { SMTP_PORT = 25 };
 
-extern const struct address loopback_address; /* 127.0.0.1 */
-
 /* Converts an address and a port (in host byte order) to a socket address. */
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 

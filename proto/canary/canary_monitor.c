@@ -161,13 +161,12 @@ bool canary_monitor_prepare(struct canary_monitor *monitor, struct context *ctx,
         const struct canary_inputs *inputs, const uint8_t key[KEY_SIZE], struct job_request *request)
 {
 	struct tested_relay *relay = find_relay(monitor, key);
-	static const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
 	const struct friend *friend = settings_friend(ctx->settings, relay->key);
 	const struct member *member = members_find(inputs->members, relay->key);
 	struct canary_request *canary = &request->canary;
 
 	/* The address comes from our `friends` file, since a card could name any host (SPEC 5.1). */
-	canary->address = friend != NULL ? friend->endpoint.address : loopback;
+	canary->address = friend != NULL ? friend->endpoint.address : loopback_address;
 	if (member != NULL)
 		canary->pins = member->card.mx_pins;
 	canary->is_queued = relay->round % 2 == 1;

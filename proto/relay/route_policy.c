@@ -23,7 +23,7 @@ bool route_policy_next_hop(const struct context *ctx, const struct member *membe
 	const struct home *home = &member->card.home;
 
 	if (member_is_self(member) && ctx->settings->ingress.pin_count > 0) {
-		*out = (struct next_hop){{ADDRESS_V4_BYTES, {127, 0, 0, 1}}, ctx->settings->ingress};
+		*out = (struct next_hop){loopback_address, ctx->settings->ingress};
 		return true;
 	}
 	if (friend == NULL || !member_is_mutual(member, ctx->key) || home->port == 0 || home->pin_count == 0)

@@ -122,6 +122,7 @@ static const struct prefix special_purpose[] = {
 /* 2000::/3, the only IPv6 range that is allocated for global unicast (RFC 4291 2.4). */
 static const struct prefix global_v6 = V6(3, 0x20);
 
+const struct address loopback_address = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
 const struct address dummy_address = {ADDRESS_V4_BYTES, {192, 0, 0, 8}};
 
 static bool is_documentation(const struct address *address)

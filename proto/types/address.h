@@ -78,6 +78,8 @@ bool address_is_tunneled(const struct address *address);
 /* Returns true if the address is usable, but only within a private network such as a LAN or VPN. */
 bool address_is_private(const struct address *address);
 
+extern const struct address loopback_address; /* 127.0.0.1 */
+
 /* The IPv4 dummy address, 192.0.0.8 (RFC 7600). It is never assigned to a host, so no server trusts it. */
 extern const struct address dummy_address;
 

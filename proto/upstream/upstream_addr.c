@@ -22,8 +22,6 @@ const char *const upstream_addr_state_names[UPSTREAM_ADDR_STATES] = {
         [UPSTREAM_ADDR_DIRECT] = "direct",
 };
 
-static const struct address loopback4 = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
-
 enum upstream_family upstream_family_of(const struct address *address)
 {
 	return address->length == ADDRESS_V6_BYTES ? UPSTREAM_IPV6 : UPSTREAM_IPV4;
@@ -76,12 +74,12 @@ struct upstream_route upstream_local_route(
 		route.server = addr->proxy;
 	} else if (addr->state != UPSTREAM_ADDR_DIRECT) {
 		if (listeners.at_loopback || addr->address.length == 0)
-			route.server = loopback4;
+			route.server = loopback_address;
 	} else if (!addr->is_forwarded) {
 		if (upstream_family_of(&addr->address) == UPSTREAM_IPV4)
-			route.source = loopback4;
+			route.source = loopback_address;
 	} else if (listeners.at_target && listeners.at_loopback) {
-		route.server = loopback4; /* published on all addresses, so this is the same server */
+		route.server = loopback_address; /* published on all addresses, so this is the same server */
 	}
 	return route;
 }

@@ -9,42 +9,38 @@
 
 enum { LIST_ENTRY_SIZE_MAX = 1024 }; /* size of the scratch entry that list_read() validates into */
 
-static void store_uint(void *member, size_t size, uint64_t number)
+void field_set_number(const struct field *field, void *record, uint64_t number)
 {
-	if (size == sizeof(uint64_t))
+	void *member = (uint8_t *)record + field->offset;
+
+	if (field->size == sizeof(uint64_t))
 		*(uint64_t *)member = number;
-	else if (size == sizeof(uint32_t))
+	else if (field->size == sizeof(uint32_t))
 		*(uint32_t *)member = (uint32_t)number;
-	else if (size == sizeof(uint16_t))
+	else if (field->size == sizeof(uint16_t))
 		*(uint16_t *)member = (uint16_t)number;
 	else
 		*(uint8_t *)member = (uint8_t)number;
 }
 
-static uint64_t load_uint(const void *member, size_t size)
+uint64_t field_get_number(const struct field *field, const void *record)
 {
-	if (size == sizeof(uint64_t))
+	const void *member = (const uint8_t *)record + field->offset;
+
+	if (field->size == sizeof(uint64_t))
 		return *(const uint64_t *)member;
-	if (size == sizeof(uint32_t))
+	if (field->size == sizeof(uint32_t))
 		return *(const uint32_t *)member;
-	if (size == sizeof(uint16_t))
+	if (field->size == sizeof(uint16_t))
 		return *(const uint16_t *)member;
 	return *(const uint8_t *)member;
 }
 
-uint64_t field_get_number(const struct field *field, const void *record)
-{
-	return load_uint((const uint8_t *)record + field->offset, field->size);
-}
-
-void field_set_number(const struct field *field, void *record, uint64_t number)
-{
-	store_uint((uint8_t *)record + field->offset, field->size, number);
-}
-
 unsigned field_get_count(const struct field *field, const void *record)
 {
-	return (unsigned)load_uint((const uint8_t *)record + field->count_offset, sizeof(unsigned));
+	const unsigned *count = (const void *)((const uint8_t *)record + field->count_offset);
+
+	return *count;
 }
 
 void *field_get_entry(const struct field *field, const void *record, unsigned index)
@@ -102,7 +98,7 @@ static void read_array(struct reader *reader, const struct field *field, uint8_t
 
 	for (unsigned i = 0; i < count; i++)
 		schema_read(reader, field->element, record + field->offset + i * field->element->size);
-	store_uint(record + field->count_offset, sizeof count, count);
+	memcpy(record + field->count_offset, &count, sizeof count);
 }
 
 static void read_field(struct reader *reader, const struct field *field, uint8_t *record)
@@ -111,10 +107,10 @@ static void read_field(struct reader *reader, const struct field *field, uint8_t
 
 	switch (field->type) {
 	case FIELD_UINT:
-		store_uint(member, field->size, reader_uint(reader, field->max));
+		field_set_number(field, record, reader_uint(reader, field->max));
 		break;
 	case FIELD_ENUM:
-		store_uint(member, field->size, read_enum(reader, field->max));
+		field_set_number(field, record, read_enum(reader, field->max));
 		break;
 	case FIELD_FLAG:
 		*(bool *)member = (reader_uint(reader, UINT64_MAX) & 1) != 0;
@@ -185,7 +181,7 @@ static void clear_field(const struct field *field, uint8_t *record)
 {
 	memset(record + field->offset, 0, field->size);
 	if (field->type == FIELD_ARRAY)
-		store_uint(record + field->count_offset, sizeof(unsigned), 0);
+		memset(record + field->count_offset, 0, sizeof(unsigned));
 }
 
 void schema_read_appended(struct reader *reader, const struct schema *schema, uint64_t count, void *out)
@@ -215,7 +211,7 @@ bool schema_read(struct reader *reader, const struct schema *schema, void *out)
 		INVARIANT(!field->is_appended); /* appended fields must come last */
 		read_key(reader, schema, i);
 		read_field(reader, field, out);
-		if (field->type == FIELD_ENUM && load_uint((uint8_t *)out + field->offset, field->size) == 0)
+		if (field->type == FIELD_ENUM && field_get_number(field, out) == 0)
 			is_known = false;
 	}
 	schema_read_appended(reader, schema, appended, out);
@@ -257,7 +253,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 	switch (field->type) {
 	case FIELD_UINT:
 	case FIELD_ENUM:
-		pack_uint(out, load_uint(member, field->size));
+		pack_uint(out, field_get_number(field, record));
 		break;
 	case FIELD_FLAG:
 		pack_uint(out, *(const bool *)member);
