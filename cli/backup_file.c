@@ -10,6 +10,7 @@
 
 #include "cli/autodetect.h"
 #include "proto/util/alloc.h"
+#include "store/file.h"
 #include "store/identity.h"
 #include "store/process.h"
 
@@ -25,16 +26,6 @@ static bool run_quietly(const char *const *argv, struct bytes input)
 	return has_succeeded;
 }
 
-static bool read_all(int fd, struct buffer *out)
-{
-	char piece[16 * 1024];
-	ssize_t count;
-
-	while ((count = read(fd, piece, sizeof piece)) > 0 && out->error == RESULT_OK)
-		buffer_append(out, piece, (size_t)count);
-	return count >= 0;
-}
-
 enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 {
 	bool is_pipe = strcmp(name, "-") == 0;
@@ -45,7 +36,7 @@ enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 	        .name = is_pipe ? _("standard input") : name, .archive.max = ARCHIVE_SIZE_MAX};
 	if (is_pipe && isatty(STDIN_FILENO))
 		status = fail_as(ERROR_USAGE, "", "%s", _("\"-\" requires a pipe, not a terminal"));
-	else if (fd < 0 || !read_all(fd, &backup->archive))
+	else if (fd < 0 || !file_read_all(fd, &backup->archive))
 		status = fail_as(ERROR_NOT_FOUND, "", "%s: %s", backup->name, strerror(errno));
 	else if (backup->archive.error != RESULT_OK)
 		status = backup_file_fail(backup);

@@ -73,6 +73,16 @@ char *file_read_at(int directory, const char *name)
 	return file_read_fd(openat(directory, name, READ_FLAGS | O_NOFOLLOW));
 }
 
+bool file_read_all(int fd, struct buffer *out)
+{
+	char piece[16 * 1024];
+	ssize_t count;
+
+	while ((count = read(fd, piece, sizeof piece)) > 0 && out->error == RESULT_OK)
+		buffer_append(out, piece, (size_t)count);
+	return count >= 0;
+}
+
 bool file_write_all(int fd, struct bytes data)
 {
 	for (size_t done = 0; done < data.length;) {

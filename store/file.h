@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "proto/util/bytes.h"
+#include "proto/util/buffer.h"
 
 enum { FILE_SIZE_MAX = 16 * 1024 * 1024 };
 
@@ -32,6 +32,9 @@ char *file_read_fd(int fd);
 
 /* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */
 char *file_read_at(int directory, const char *name);
+
+/* Appends the rest of a blocking descriptor to `out`. At its size limit, stops and sets only `out->error`. */
+bool file_read_all(int fd, struct buffer *out);
 
 /* Writes all of `data` to a blocking descriptor. */
 bool file_write_all(int fd, struct bytes data);

@@ -13,6 +13,7 @@
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
 #include "store/current_address.h"
+#include "store/file.h"
 #include "store/helo_name.h"
 #include "store/job_codec.h"
 #include "store/record_json.h"
@@ -88,16 +89,6 @@ static int run_typed_job(const struct worker *worker, enum job type, struct byte
 	return status;
 }
 
-static bool read_input(struct buffer *input)
-{
-	char buffer[65536];
-	size_t length;
-
-	while ((length = fread(buffer, 1, sizeof buffer, stdin)) > 0)
-		buffer_append(input, buffer, length);
-	return !ferror(stdin) && input->error == RESULT_OK;
-}
-
 static int run_job(const struct worker *worker, const char *name)
 {
 	const struct script_tool *tool = script_tool_find(name);
@@ -107,7 +98,7 @@ static int run_job(const struct worker *worker, const char *name)
 
 	if (tool == NULL && !job_find(name, &type))
 		return fail("no such job");
-	if (!read_input(&input))
+	if (!file_read_all(STDIN_FILENO, &input) || input.error != RESULT_OK)
 		status = fail("cannot read the request");
 	else if (tool != NULL)
 		status = script_tool_run(tool, worker, buffer_bytes(&input));

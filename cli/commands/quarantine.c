@@ -19,6 +19,7 @@
 #include "cli/render/render.h"
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
+#include "store/file.h"
 #include "store/process.h"
 #include "store/quarantine.h"
 
@@ -132,12 +133,7 @@ static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 static enum exit_status show_as_json(const struct cli *cli, const char *id, int fd)
 {
 	struct buffer message = {.max = SIZE_MAX};
-	uint8_t piece[PIECE_SIZE];
-	ssize_t length;
-
-	while ((length = read(fd, piece, sizeof piece)) > 0)
-		buffer_append(&message, piece, (size_t)length);
-	enum exit_status status = length == 0 ? EXIT_OK : fail_file(cli->paths.ingress);
+	enum exit_status status = file_read_all(fd, &message) ? EXIT_OK : fail_file(cli->paths.ingress);
 	size_t text_size = sodium_base64_encoded_len(message.length, sodium_base64_VARIANT_ORIGINAL);
 	char *text = allocate(text_size, 1);
 
