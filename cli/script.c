@@ -12,6 +12,7 @@
 #include "proto/util/buffer.h"
 #include "store/file.h"
 #include "store/identity.h"
+#include "store/job_codec.h"
 #include "store/process.h"
 #include "store/vpn_config.h"
 
@@ -254,16 +255,24 @@ pid_t script_attach(const struct cli *cli, const struct config *config, const ch
 	return pid;
 }
 
-char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input)
+struct job_result script_look_up_mx(
+        const struct cli *cli, const struct config *config, enum job type, const struct domain_list *domains)
 {
-	struct path path = script_path(name);
-	const char *const argv[] = {"sh", path.text, NULL};
-	struct process_result result;
+	struct path path = script_path("mx-lookup.sh");
+	const char *const argv[] = {"sh", path.text, job_types[type].name, NULL};
+	struct job_result result = {.type = type};
+	struct process_result script;
+
+	if (domains->count == 0)
+		return result;
+	char *input = codec_encode_request(&(struct job_request){.type = type, .domains = *domains});
 
 	define_variables(NULL, cli, config);
-	if (!process_run(&(struct process_options){.argv = argv, .input = input}, &result))
-		result.output[0] = '\0';
-	return result.output;
+	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &script))
+		codec_decode_result(text_bytes(script.output), &result);
+	free(script.output);
+	free(input);
+	return result;
 }
 
 static json_t *run_for_json(const char *const *argv, const char *input, bool reports_errors)

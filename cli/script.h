@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "cli/cli.h"
+#include "proto/jobs.h"
 
 /*
  * Writes a self-contained script for `meshctl setup PART`: the variables, lib.sh and setup/PART.sh. The code
@@ -32,8 +33,10 @@ enum exit_status script_run(
 json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
         const char *argument, const char *input, bool reports_errors);
 
-/* Runs the script `name` silently with `input`. Returns its output ("" on failure); the caller frees it. */
-char *script_output(const struct cli *cli, const struct config *config, const char *name, struct bytes input);
+/* Runs JOB_MX_LOOKUP or JOB_MX_HERE. On failure, the result has no answers. Free it with job_result_fini().
+ */
+struct job_result script_look_up_mx(
+        const struct cli *cli, const struct config *config, enum job type, const struct domain_list *domains);
 
 /* Like script_run(), with `input` as the script's standard input. */
 enum exit_status script_run_with_input(const struct cli *cli, const struct config *config, const char *name,

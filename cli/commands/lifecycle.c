@@ -15,7 +15,6 @@
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "store/file.h"
-#include "store/job_codec.h"
 
 /*
  * How long to wait before stopping the VPN, so that friends learn that we are draining. meshd announces this
@@ -202,18 +201,9 @@ static bool may_point_here(const struct settings *settings, const char *domain,
 bool static_mx_points_here(const struct cli *cli, const struct config *config,
         const struct domain_list *domains, enum mx_hosts hosts)
 {
-	struct job_request request = {.type = JOB_MX_HERE, .domains = *domains}; /* borrowed */
-	struct job_result result = {.type = JOB_MX_HERE};
+	struct job_result result = script_look_up_mx(cli, config, JOB_MX_HERE, domains);
 	bool is_listed = false;
 
-	if (domains->count > 0) {
-		char *input = codec_encode_request(&request);
-		char *output = script_output(cli, config, "mx-here.sh", text_bytes(input));
-
-		codec_decode_result(text_bytes(output), &result);
-		free(output);
-		free(input);
-	}
 	for (unsigned i = 0; i < domains->count; i++) {
 		const char *domain = domains->names[i];
 

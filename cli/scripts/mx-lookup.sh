@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# For `meshctl domain add`: runs the mx-lookup job on standard input, without root privileges.
+# Runs the job "$1", mx-lookup or mx-here, on standard input and without root privileges.
 set -eu
 . "$share/lib.sh"
-meshd_job mx-lookup
+meshd_job "$1"

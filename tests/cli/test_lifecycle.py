@@ -57,7 +57,7 @@ def test_keeps_relaying_while_friends_static_mx_may_point_here(server, daemon, p
     """If `host` is None, the lookup fails and its output must be ignored."""
     records = [{"preference": 1, "host": host}] if host else []
     answer = dict(domain="ana.example", status="ok", sts="absent", records=records)
-    server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not host)}\n")
+    server.stub_script("mx-lookup.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not host)}\n")
     server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\nhome localhost 26\n")
     server.append("meshd.conf", f"pool {pool}\n" if pool else "")
     server.append("domains", "luz.example\n")

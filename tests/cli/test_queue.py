@@ -199,7 +199,7 @@ def test_only_a_former_friends_mail_is_forwarded(server, daemon, key_line_of):
 def test_refuses_to_forward_mail_that_could_loop(server, daemon, key_line_of, hosts):
     line, records = key_line_of("ana"), [{"preference": 1, "host": host} for host in hosts or []]
     answer = dict(domain="ana.example", status="ok", sts="absent", records=records)
-    server.stub_script("mx-here.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not hosts)}\n")
+    server.stub_script("mx-lookup.sh", f"echo '{json.dumps({'answers': [answer]})}'; exit {int(not hosts)}\n")
     server.ok("friend", "add", line)
     server.ok("friend", "remove", "ana")
     server.append("meshd.conf", "pool mx.libre.example\n")
