@@ -4,11 +4,11 @@
  */
 #include "cli/commands/lifecycle.h"
 
-#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/autodetect.h"
 #include "cli/config_edit.h"
 #include "cli/control_client.h"
 #include "cli/render/text.h"
@@ -65,25 +65,10 @@ enum exit_status command_drain(struct cli *cli)
 	return status;
 }
 
-static bool has_other_instance(const struct cli *cli)
-{
-	char pattern[PATH_SIZE + 32];
-	glob_t found = {.gl_pathc = 0};
-	bool has_other;
-
-	snprintf(pattern, sizeof pattern, "%s/etc/meshd/*/meshd.conf", cli->paths.prefix);
-	has_other = glob(pattern, 0, NULL, &found) == 0 && found.gl_pathc > 1;
-	globfree(&found);
-	return has_other;
-}
-
 /* Tests whether the relay created by `setup relay` still exists, and so may accept and queue mail. */
 static bool relay_exists(const struct cli *cli)
 {
-	char journal[PATH_SIZE + 32];
-
-	snprintf(journal, sizeof journal, "%s/etc/meshd/undo/relay", cli->paths.prefix);
-	return access(journal, F_OK) == 0;
+	return access(path_join(cli->paths.prefix, "etc/meshd/undo/relay").text, F_OK) == 0;
 }
 
 /* If the relay is in front of the mail server, prints how to move that server back to port 25. */
@@ -126,7 +111,7 @@ static void print_remaining_steps(const struct cli *cli, const struct settings *
 		        "  meshctl queue\n"),
 		        step++);
 	/* The package and setup's changes are shared by all networks. */
-	if (has_other_instance(cli))
+	if (autodetect_nets(cli->paths.prefix, "meshd").count > 1)
 		print(_("%u. Remove this network:\n"
 		        "  meshctl --net %s undo vpn && meshctl --net %s service stop meshd ingress && rm -r "
 		        "/etc/meshd/%s\n"),
