@@ -14,7 +14,6 @@
 #include "cli/net_option.h"
 #include "cli/render/text.h"
 #include "proto/types/idn.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/file.h"

@@ -9,7 +9,6 @@
 #include "cli/autodetect.h"
 #include "cli/config_edit.h"
 #include "cli/paste.h"
-#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/file.h"
 #include "store/lines.h"

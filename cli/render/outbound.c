@@ -8,7 +8,6 @@
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/text.h"
-#include "proto/util/assert.h"
 
 enum {
 	TITLE_INDENT = 2,

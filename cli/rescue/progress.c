@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/jobs/admitted_relay.h"
 #include "proto/util/buffer.h"
 #include "proto/util/sorted.h"
 #include "store/subject.h"

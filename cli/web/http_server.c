@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/web/http_server.h"
 
-#include <errno.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
 #include <string.h>

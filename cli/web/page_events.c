@@ -10,7 +10,6 @@
 
 #include "cli/i18n.h"
 #include "cli/render/failure_text.h"
-#include "cli/render/finding_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"

@@ -6,7 +6,6 @@
 
 #include "proto/health/outbound.h"
 #include "proto/relay/persist.h"
-#include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 /* The persisted part of struct alert. */

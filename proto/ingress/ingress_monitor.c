@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/jobs/admitted_relay.h"
 #include "proto/util/alloc.h"
 
 enum {

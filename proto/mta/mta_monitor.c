@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/mta/mta_monitor.h"
 
-#include <stdio.h>
-
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
 	if (last->mx_pins.count > 0)

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
 struct chosen_hop {

@@ -2,7 +2,6 @@
 #include "proto/relay/route_maps.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "proto/relay/pin_conflicts.h"
 #include "proto/util/alloc.h"

@@ -2,7 +2,6 @@
 #include "agent/ingress/upstream/server_check.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include <sodium.h>
 

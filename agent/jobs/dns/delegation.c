@@ -7,7 +7,6 @@
  * resolvers, we query over UDP. We use IPv4 unless this home has none, because an IPv6 timeout could be a
  * local connectivity problem.
  */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "agent/jobs/blocking_io.h"
