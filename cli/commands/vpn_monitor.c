@@ -10,7 +10,6 @@
  * VPN authenticates peers by key.
  */
 #include <netdb.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -57,13 +56,11 @@ static void add_pool_address(struct buffer *line, const struct settings *setting
         const struct friend *friend, const json_t *members)
 {
 	const char *card_name = field_text(find_entry(members, friend), "card_name");
-	char label[HOST_LABEL_BYTES], host[sizeof label + sizeof settings->pools[0].text];
+	struct domain_name host = host_in_pool(card_name, friend->key, settings->pools[0].text);
 	struct addrinfo *found;
 
-	if (host_label(card_name, strlen(card_name), friend->key, label) != RESULT_OK)
-		return;
-	snprintf(host, sizeof host, "%s.%s", label, settings->pools[0].text);
-	if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_family = AF_INET}, &found) != 0)
+	if (host.text[0] == '\0' ||
+	        getaddrinfo(host.text, NULL, &(struct addrinfo){.ai_family = AF_INET}, &found) != 0)
 		return;
 	struct address address = local_address_of(found->ai_addr);
 

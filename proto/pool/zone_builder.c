@@ -141,37 +141,20 @@ struct builder {
 	unsigned count;
 };
 
-/* A fully qualified name. Empty if it would be too long. */
-struct name {
-	char text[DOMAIN_LENGTH_MAX + 1];
-};
-
-static struct name name_in_pool(const struct builder *builder, const char *labels)
-{
-	struct name name;
-
-	if (snprintf(name.text, sizeof name.text, "%s.%s", labels, builder->pool) > DOMAIN_LENGTH_MAX)
-		name.text[0] = '\0';
-	return name;
-}
-
 /* Returns the name <prefix>KEY16.POOL for `member`. */
-static struct name member_name(const struct builder *builder, const char *prefix, const struct member *member)
+static struct domain_name member_name(
+        const struct builder *builder, const char *prefix, const struct member *member)
 {
 	char labels[LABELS_SIZE];
 
 	snprintf(labels, sizeof labels, "%s%s", prefix, key16_text(member->key).text);
-	return name_in_pool(builder, labels);
+	return domain_below(labels, builder->pool);
 }
 
 /* Returns NAME-KEY8.POOL for `member`. */
-static struct name host_name(const struct builder *builder, const struct member *member)
+static struct domain_name host_name(const struct builder *builder, const struct member *member)
 {
-	char label[HOST_LABEL_BYTES];
-
-	if (host_label(member->card.name, strlen(member->card.name), member->key, label) != RESULT_OK)
-		return (struct name){""};
-	return name_in_pool(builder, label);
+	return host_in_pool(member->card.name, member->key, builder->pool);
 }
 
 /* Appends a record whose data is zero. Returns NULL if `owner` is empty. */
@@ -216,14 +199,9 @@ static void add_pointer(struct builder *builder, const char *owner, enum zone_ty
 /* --- TLSA records --- */
 
 /* Returns _25._tcp.HOST, or an empty name. */
-static struct name tlsa_name(const struct name *host)
+static struct domain_name tlsa_name(const struct domain_name *host)
 {
-	struct name name;
-
-	if (host->text[0] == '\0' ||
-	        snprintf(name.text, sizeof name.text, "_25._tcp.%s", host->text) > DOMAIN_LENGTH_MAX)
-		name.text[0] = '\0';
-	return name;
+	return host->text[0] != '\0' ? domain_below("_25._tcp", host->text) : *host;
 }
 
 static bool has_pin(const struct builder *builder, const char *owner, const uint8_t pin[PIN_SIZE])
@@ -344,7 +322,7 @@ static void add_spf(struct builder *builder, const struct member *member)
 
 static void add_member(struct builder *builder, const struct member *member)
 {
-	struct name owner = member_name(builder, "", member);
+	struct domain_name owner = member_name(builder, "", member);
 
 	/* An attacker can generate two keys with the same KEY16. Their RRsets must not be merged. */
 	if (members_find16(builder->view->members, member->key) != member)
@@ -398,7 +376,7 @@ static bool has_glue(const struct builder *builder, const char *host)
 
 static void add_discovery(struct builder *builder, const struct member *const *relays, unsigned count)
 {
-	struct name owner = name_in_pool(builder, "_relays._smtp._tcp");
+	struct domain_name owner = domain_below("_relays._smtp._tcp", builder->pool);
 
 	for (unsigned i = 0; i < count; i++) {
 		add_pointer(builder, owner.text, ZONE_SRV, host_name(builder, relays[i]).text);
@@ -416,7 +394,7 @@ static void add_hosts(struct builder *builder)
 
 	for (unsigned i = 0; i < view->members->ranked_count; i++) {
 		const struct member *relay = view->members->ranked[i];
-		struct name host;
+		struct domain_name host;
 
 		if (!claims_host_name(relay) || !may_be_listed(view, relay))
 			continue;
@@ -527,8 +505,8 @@ struct zone_record *zone_build(
 
 	add_name_servers(&builder);
 	add_dnskeys(&builder);
-	add_address(&builder, name_in_pool(&builder, "*").text, &ctx->settings->public4);
-	add_pins(&builder, name_in_pool(&builder, "*").text, view->members->self);
+	add_address(&builder, domain_below("*", builder.pool).text, &ctx->settings->public4);
+	add_pins(&builder, domain_below("*", builder.pool).text, view->members->self);
 	for (unsigned i = 0; i < view->members->count; i++) {
 		if (view->members->list[i]->is_member)
 			add_member(&builder, view->members->list[i]);

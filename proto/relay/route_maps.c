@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/relay/route_maps.h"
 
-#include <stdio.h>
-
 #include "proto/relay/pin_conflicts.h"
 #include "proto/util/alloc.h"
 
@@ -16,18 +14,14 @@ void route_maps_run(const struct route_maps *maps, const struct context *ctx, co
 static void add_probe_hosts(const struct context *ctx, struct route_maps_request *request)
 {
 	const struct settings *settings = ctx->settings;
-	char label[HOST_LABEL_BYTES];
 
 	memcpy(request->key, ctx->key, KEY_SIZE);
-	if (host_label(settings->name, strlen(settings->name), ctx->key, label) != RESULT_OK)
-		return;
 	for (unsigned i = 0; i == 0 || i < settings->pool_count; i++) {
-		char host[sizeof label + sizeof settings->pools[i].text];
+		const char *pool = settings->pool_count > 0 ? settings->pools[i].text : NO_POOL;
+		struct domain_name host = host_in_pool(settings->name, ctx->key, pool);
 
-		snprintf(host, sizeof host, "%s.%s", label,
-		        settings->pool_count > 0 ? settings->pools[i].text : NO_POOL);
-		if (domain_check(host, strlen(host)) == RESULT_OK)
-			domain_list_add(&request->probe_hosts, text_bytes(host));
+		if (domain_check(host.text, strlen(host.text)) == RESULT_OK)
+			domain_list_add(&request->probe_hosts, text_bytes(host.text));
 	}
 }
 

@@ -64,16 +64,6 @@ static struct domain_name machine_name(void)
 	return name;
 }
 
-/* Returns "LABEL.PARENT"; "" if that is too long. */
-static struct domain_name name_below(const char *label, const struct domain_name *parent)
-{
-	struct domain_name name;
-
-	if (snprintf(name.text, sizeof name.text, "%s.%s", label, parent->text) > DOMAIN_LENGTH_MAX)
-		name.text[0] = '\0';
-	return name;
-}
-
 /* --- Choosing --- */
 
 static enum fit fit_of(const struct settings *settings, const struct dns_server *host)
@@ -125,15 +115,16 @@ static void consider_reverse_name(struct search *search)
 static void consider_community_names(struct search *search, const uint8_t key[KEY_SIZE])
 {
 	const struct settings *settings = search->client.settings;
-	char label[HOST_LABEL_BYTES];
 
 	if (settings->pool_count > 0) {
-		if (settings->relay &&
-		        host_label(settings->name, strlen(settings->name), key, label) == RESULT_OK)
-			select_if_better(search, name_below(label, settings->pools), FIT_POINTS_HERE);
-		select_if_better(search, name_below(key16_text(key).text, settings->pools), FIT_EXISTS);
+		if (settings->relay)
+			select_if_better(search, host_in_pool(settings->name, key, settings->pools[0].text),
+			        FIT_POINTS_HERE);
+		select_if_better(
+		        search, domain_below(key16_text(key).text, settings->pools[0].text), FIT_EXISTS);
 	} else if (settings->domain_count > 0) {
-		select_if_better(search, name_below(key16_text(key).text, settings->domains), FIT_EXISTS);
+		select_if_better(
+		        search, domain_below(key16_text(key).text, settings->domains[0].text), FIT_EXISTS);
 	}
 }
 
