@@ -82,7 +82,7 @@ static void define_domains(FILE *out, const char *name, const struct domain_name
 	define_list(out, name, &list);
 }
 
-/* Defines $name, $key, $host and $labels. Values derived from our key are omitted if it is unreadable. */
+/* Defines $name, $host and $labels. Values derived from our key are omitted if it is unreadable. */
 static void define_identity(FILE *out, const struct paths *paths, const struct settings *settings)
 {
 	const char *name = settings->name;
@@ -95,7 +95,6 @@ static void define_identity(FILE *out, const struct paths *paths, const struct s
 	        host_label(name, strlen(name), key, host) == RESULT_OK)
 		text = key_text(key);
 	define(out, "name", name);
-	define(out, "key", text.text);
 	define(out, "host", host);
 	for (unsigned i = 0; i < settings->friend_count; i++)
 		buffer_append_texts(&labels, key16_text(settings->friends[i].key).text, " ");

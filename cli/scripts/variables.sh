@@ -21,7 +21,6 @@ export tinc             # /etc/tinc/NET, whether or not it exists
 export wireguard        # /etc/wireguard, whether or not it exists
 
 export name             # this member's name
-export key              # its KEY; empty if the key file is unreadable
 export host             # its host label in the pool zone; empty if the key file is unreadable
 export labels           # each friend's KEY16, and ours
 export pools            # the pool zones

@@ -17,7 +17,7 @@ struct progress {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
 	const struct path_checks *checks;
-	int64_t started_ms, elapsed_ms;
+	int64_t elapsed_ms;
 };
 
 static bool server_is_pending(const struct progress *progress)
@@ -113,8 +113,7 @@ void check_round_start(struct check_round *round, int64_t now_ms)
 void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks)
 {
-	struct progress progress = {
-	        ctx, inputs, checks, round->started_ms, ctx->now.mono_ms - round->started_ms};
+	struct progress progress = {ctx, inputs, checks, ctx->now.mono_ms - round->started_ms};
 
 	for (enum check_test test = 0; test < CHECK_TESTS; test++) {
 		if (round->is_pending[test] && !tasks_are_checking(ctx, tests[test].lane))

@@ -37,7 +37,6 @@ def test_scripts_get_each_setting(server):
         },
         **{
             "wireguard": f"{server.prefix}/etc/wireguard",
-            "key": key,
             "host": f"luz-{key[:8]}",
             "port": "10655",
         },
