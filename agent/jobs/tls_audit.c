@@ -10,6 +10,7 @@
 #include "agent/jobs/parallel.h"
 #include "agent/jobs/smtp/certificate.h"
 #include "agent/jobs/smtp/client.h"
+#include "agent/net/sockaddr.h"
 #include "proto/health/mx_tls.h"
 #include "store/process.h"
 
@@ -285,7 +286,7 @@ static void test_host(const struct audit *audit, struct tls_host *host)
 
 /* --- Relays that the policy could list --- */
 
-/* Returns true if `host` has a name of ours that points to its relay. */
+/* Returns true if `host` has a name of ours that points to its relay, and not through a CNAME. */
 static bool is_our_name_for_relay(struct dns_client client, const struct tls_host *host)
 {
 	const char *parent = settings_parent_domain(client.settings, host->name);
@@ -297,8 +298,11 @@ static bool is_our_name_for_relay(struct dns_client client, const struct tls_hos
 	        !settings_claims(client.settings, zone.name))
 		return false; /* a delegated subdomain may belong to a friend */
 	struct dns_server server = dns_find_host(&client, host->name);
+	ldns_pkt *response = dns_query_zone(&client, &zone, host->name, LDNS_RR_TYPE_CNAME);
+	bool may_be_alias = response == NULL || ldns_pkt_ancount(response) > 0;
 
-	return addresses_contain(server.addresses, server.address_count, &host->relay);
+	ldns_pkt_free(response);
+	return !may_be_alias && addresses_contain(server.addresses, server.address_count, &host->relay);
 }
 
 /* Looks for a name of ours that points to `relay` and for which it has a CA's certificate. */
@@ -309,6 +313,9 @@ static void test_relay(const struct audit *audit, const struct tls_relay *relay,
 	struct smtp_session session;
 	unsigned count = 0;
 
+	if (address_compare(&relay->public4, &audit->client.settings->public4) == 0 &&
+	        !sockaddr_is_local(&relay->vpn))
+		return; /* a friend that announces our address must not pass its name off as ours */
 	if (start_tls(audit, &session, &relay->vpn, is_in_pool ? relay->host : NULL, &found->reason)) {
 		found->certificate = CERTIFICATE_INVALID;
 		count = certificate_names(session.tls, names, CERTIFICATE_NAMES_MAX);

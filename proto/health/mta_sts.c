@@ -121,6 +121,7 @@ static void check_enforced_policy(struct warning_scan *scan, const struct audite
 	const struct problems found = find_problems(scan->ctx, scan->inputs, entry);
 
 	if (found.rejected != NULL) {
+		const struct tls_host *host = tls_audit_find_host(&entry->audit.tls, found.rejected);
 		struct finding *finding =
 		        warn_of_host(scan, FINDING_MX_STS_UNCOVERED, entry->domain, found.rejected);
 
@@ -128,6 +129,8 @@ static void check_enforced_policy(struct warning_scan *scan, const struct audite
 			finding->detail = "only_mx";
 		else if (has_invalid_certificate(entry, found.rejected))
 			finding->detail = "certificate";
+		else if (host != NULL && host->relay.length == 0 && !mx_tls_owns_name(host, scan->settings))
+			finding->detail = "other_name";
 	}
 	if (found.former != NULL && found.former[0] == '*')
 		warn_of_host(scan, FINDING_MX_STS_FORMER_RELAY, entry->domain, found.former + 2)->detail =
@@ -186,10 +189,10 @@ static bool is_wanted_server(const struct planner *planner, const struct tls_hos
 	if (settings_is_pool_host(planner->ctx->settings, host->name) ||
 	        settings_member_name(planner->ctx->settings, host->name, key))
 		return false;
-	if (host->relay.length > 0 && !mx_tls_owns_name(host, planner->ctx->settings))
-		return host->is_in_policy;
 	if (planner->plan.is_offer)
 		return host->certificate == CERTIFICATE_VALID && host->relay.length == 0;
+	if (!mx_tls_owns_name(host, planner->ctx->settings)) /* it may be a former relay's */
+		return host->is_in_policy;
 	return host->is_in_policy || (rejected != NULL && strcmp(host->name, rejected) == 0 &&
 	                                     !key16_is_label_of(planner->ctx->key, rejected));
 }

@@ -252,6 +252,9 @@ static void name_that_a_relay_chose_is_neither_added_nor_dropped(void **state)
 	expect(FINDING_NONE, STS_STEP_DONE);
 	hosts[RELAY].is_in_policy = false;
 	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_NO_CERTIFICATE);
+	hosts[RELAY].relay.length = 0; /* ana is blocked, or has pointed her name elsewhere */
+	expect(FINDING_MX_STS_UNCOVERED, STS_STEP_NO_CERTIFICATE);
+	assert_string_equal(cluster_warning(LUZ, FINDING_MX_STS_UNCOVERED)->detail, "other_name");
 }
 
 /* Returns the state of the third MX record in a move. */
