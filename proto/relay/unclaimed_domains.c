@@ -216,9 +216,9 @@ static void store_answer(struct unclaimed_domains *unclaimed, struct context *ct
 	if (mx == NULL)
 		mx = find_friends_host(ctx, routes, answer, entry.owner);
 	entry.has_owner = mx != NULL;
-	/* Nobody published an MX for an alias such as www, or for a member's MX host itself (RFC 5321 5.1).
-	 */
-	bool is_implicit = answer->is_alias || (mx != NULL && strcmp(mx->host, answer->domain) == 0);
+	/* Nobody published an MX for an alias such as www, or for an MX host itself (RFC 5321 5.1). */
+	bool is_implicit = answer->is_alias ||
+	                   (mx != NULL && mx->preference == 0 && strcmp(mx->host, answer->domain) == 0);
 
 	if (answer->record_count == 0 || is_implicit || !concerns_us(&entry, ctx)) {
 		if (previous != NULL)

@@ -684,10 +684,11 @@ static void answer_with_deferred_mx(enum node_index node, struct job_result *res
 }
 
 /* Makes eva defer mail for `domain`, whose MX `host` resolves to eva. */
-static void defer_at_eva(const char *domain, const char *host)
+static void defer_at_eva(const char *domain, uint16_t preference, const char *host)
 {
 	static struct mx_record record;
 
+	record.preference = preference;
 	deferred_mx = (struct mx_answer){.records = &record, .record_count = 1};
 	snprintf(deferred_mx.domain, sizeof deferred_mx.domain, "%s", domain);
 	snprintf(record.host, sizeof record.host, "%s", host);
@@ -700,8 +701,8 @@ static void defer_at_eva(const char *domain, const char *host)
 static void a_forgotten_domain_with_the_old_mx_name_alerts_at_its_home(void **state)
 {
 	(void)state;
-	defer_at_eva("new.test", "a.mx.luz.test");
-	defer_at_eva("other.test", "mail.andaluz.test");
+	defer_at_eva("new.test", 10, "a.mx.luz.test");
+	defer_at_eva("other.test", 10, "mail.andaluz.test");
 	assert_warnings(LUZ, "domain_unclaimed/reported eva new.test");
 	assert_warnings(EVA, "domain_unclaimed other.test");
 	cluster_raise_alert(LUZ, FINDING_DOMAIN_UNCLAIMED);
@@ -714,16 +715,18 @@ static void an_mx_host_is_not_a_forgotten_domain(void **state)
 
 	(void)state;
 	snprintf(host, sizeof host, "%.*s.luz.test", KEY_POOL_LENGTH, cluster.world.mx[0].host);
-	defer_at_eva(host, host);
-	defer_at_eva("mail.luz.test", "mail.luz.test");
+	defer_at_eva(host, 0, host);
+	defer_at_eva("mail.luz.test", 0, "mail.luz.test");
 	assert_warnings(LUZ, "");
 	assert_warnings(EVA, "");
+	defer_at_eva("box.luz.test", 10, "box.luz.test"); /* a published record, as with Mail-in-a-Box */
+	assert_warnings(LUZ, "domain_unclaimed/reported eva box.luz.test");
 }
 
 static void a_relay_is_not_advised_to_add_a_friends_domain(void **state)
 {
 	(void)state;
-	defer_at_eva("luz.test", "vps.provider.test");
+	defer_at_eva("luz.test", 10, "vps.provider.test");
 	assert_warnings(EVA, "");
 }
 
