@@ -119,7 +119,7 @@ function contains(list, value,    count, items, entry, i) {
 # "25=10.0.0.2~26,80=goto~a". Also moves iptables' "!" behind the option, as in nftables, and drops masks.
 function normalize(text,    before, after, inside) {
 	gsub(/ [-a-z]*(comment|prefix) "([^"\\]|\\.)*"| --comment [^" ]+|^ -A [^ ]+/, "", text)
-	gsub(/ counter packets [0-9]+ bytes [0-9]+|"/, "", text)
+	gsub(/ counter packets [0-9]+ bytes [0-9]+| --connlimit-[sd]addr|"/, "", text)
 	sub(/fib daddr( [.] iif)?/, "fib", text)
 	sub(/meta protocol|ether type/, "ethertype", text)
 	gsub(/--match-set [^ ]+ src /, "--source-set listed ", text)
@@ -257,6 +257,20 @@ function add_rule(chain) {
 	rules[table, chain, ++rule_count[table, chain]] = $0
 }
 
+# Adds a rule to the chain `name`. An anonymous chain, as in "jump { ... }", is named after its line.
+function add_nft_rule(    opens_chain) {
+	if (/^[}]/) {
+		name = parents[name]
+		return
+	}
+	opens_chain = sub(/[{]$/, NR)
+	add_rule(name)
+	if (opens_chain) {
+		parents[NR] = name
+		name = NR
+	}
+}
+
 function add_base_chain(chain, chain_type, hook, policy) {
 	if (chain_type != type || hook !~ hooks)
 		return
@@ -291,7 +305,7 @@ function is_worse_listing(table_name, chain) {
 	if (/^type [a-z]+ hook /)
 		add_base_chain(name, $2, $4, /policy drop/ ? "drop" : "accept")
 	else if (kind == "chain")
-		add_rule(name)
+		add_nft_rule()
 	else if (sub(/^elements = /, ""))
 		elements[table, name] = normalize($0)
 }

@@ -140,6 +140,8 @@ OPEN = {
     "bogons": iptables("-s 0.0.0.0/8,10.0.0.0/8,224.0.0.0/3 -j DROP"),
     "syn_limit": iptables(f"{SMTP} --syn --sport 1024: -m limit --limit 9/s --limit-burst 20", REJECT),
     "connlimit": iptables(f"-p tcp -m connlimit --connlimit-above 20 {REJECT}"),
+    "connlimit_upto": iptables(f"{SMTP} -m connlimit --connlimit-upto 20", REJECT),
+    "nft_anonymous": nft("tcp dport 22 jump { ip saddr 192.0.2.7 accept; drop; }", "accept"),
     "docker_and_fail2ban": f"{DOCKER}; {FAIL2BAN}",
     "nft_list": nft("tcp dport { 22, 25 } log level info accept"),
     "nft_named_set": nft("tcp dport @open accept", more=SETS),
@@ -159,6 +161,7 @@ OPEN = {
     "ufw_limit": ufw("limit 25/tcp"),
 }
 BLOCKED = {  # with the start of the fix
+    "nft_anonymous": (nft("tcp dport 22 jump { ip saddr 192.0.2.7 drop; accept; }"), "nft insert"),
     "oracle": (iptables(REJECT), "iptables -I"),
     "accept_after_reject": (iptables(REJECT, SMTP), "iptables -I"),
     "legacy": (iptables(REJECT, SMTP, program="iptables-legacy"), "iptables-legacy -I"),
