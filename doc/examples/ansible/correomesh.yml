@@ -33,6 +33,10 @@
     - name: Install the package
       ansible.builtin.apt:
         deb: /var/cache/meshd.deb
+      register: installation
+      until: installation is succeeded or 'lock' not in installation | string  # unattended-upgrades
+      retries: 60
+      delay: 15
 
     - name: Look for an existing key
       ansible.builtin.command: meshctl key
