@@ -170,6 +170,12 @@ static void apply_verdict(struct transaction *transaction, struct verdict verdic
 	}
 }
 
+static void forward_reply(struct transaction *transaction)
+{
+	relay_session_forward_reply(transaction->session, transaction->result.text);
+	transaction->on_answered(transaction->context);
+}
+
 /* Replies 250. At end of data, first commits any quarantined copy to disk. */
 static void accept_request(struct transaction *transaction)
 {
@@ -189,7 +195,11 @@ static void accept_request(struct transaction *transaction)
 		        origin->is_live || is_bounce ? 0 : transaction->stored_count,
 		        is_stored ? transaction->to_quarantine.count : 0);
 	}
-	answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
+	if (is_stored && origin->is_live && transaction->result.step == STEP_MESSAGE &&
+	        transaction->result.code == 250)
+		forward_reply(transaction); /* for the relay's log: it has the server's queue ID */
+	else
+		answer(transaction, is_stored ? ANSWER_OK : ANSWER_NO_SPACE);
 }
 
 /* Applies a verdict reached without consulting the mail server. */
@@ -227,8 +237,7 @@ static void decide(struct transaction *transaction, enum postmaster postmaster)
 	if (verdict.outcome == OUTCOME_DELIVERED || verdict.outcome == OUTCOME_QUARANTINED) {
 		accept_request(transaction);
 	} else if (verdict.outcome == OUTCOME_REFUSED || result->code / 100 == 4) {
-		relay_session_forward_reply(transaction->session, result->text);
-		transaction->on_answered(transaction->context);
+		forward_reply(transaction);
 	} else {
 		answer(transaction,
 		        postmaster == POSTMASTER_UNREACHABLE ? ANSWER_SERVER_DOWN : ANSWER_DEFERRED);

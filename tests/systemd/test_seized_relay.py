@@ -78,7 +78,8 @@ def test_trace_leads_to_the_logged_delivery(community):
         queue_id = session.submit(RECIPIENT).split()[-1]
     search = ana.sh(f"meshctl trace {RECIPIENT}").splitlines()[-1]
     (line,) = community.wait_for_output("ana", f"{search} | grep status=sent", queue_id).splitlines()
-    assert f"{queue_id}: from=<{smtp.SENDER}>, to=<{RECIPIENT}>" in line and line.endswith("(250 2.0.0 Ok)")
+    assert f"{queue_id}: from=<{smtp.SENDER}>, to=<{RECIPIENT}>" in line
+    assert "status=sent (250 2.0.0 Ok: queued as " in line
 
 
 def test_fast_live_delivery_leaves_no_sender_on_disk(community):
