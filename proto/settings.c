@@ -179,12 +179,9 @@ struct pools_text settings_pools_text(const struct settings *settings)
 
 bool settings_member_name(const struct settings *settings, const char *host, uint8_t key16[KEY16_SIZE])
 {
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (strlen(host) > KEY_POOL_LENGTH && host[KEY_POOL_LENGTH] == '.' &&
-		        strcmp(host + KEY_POOL_LENGTH + 1, settings->pools[i].text) == 0)
-			return key16_parse(host, KEY_POOL_LENGTH, key16);
-	}
-	return false;
+	return strlen(host) > KEY_POOL_LENGTH && host[KEY_POOL_LENGTH] == '.' &&
+	       domain_names_contain(settings->pools, settings->pool_count, host + KEY_POOL_LENGTH + 1) &&
+	       key16_parse(host, KEY_POOL_LENGTH, key16);
 }
 
 bool settings_is_pool_host(const struct settings *settings, const char *host)
@@ -192,11 +189,8 @@ bool settings_is_pool_host(const struct settings *settings, const char *host)
 	const char *dot = strchr(host, '.');
 	uint8_t key16[KEY16_SIZE];
 
-	for (unsigned i = 0; dot != NULL && i < settings->pool_count; i++) {
-		if (strcmp(dot + 1, settings->pools[i].text) == 0)
-			return !settings_member_name(settings, host, key16);
-	}
-	return false;
+	return dot != NULL && domain_names_contain(settings->pools, settings->pool_count, dot + 1) &&
+	       !settings_member_name(settings, host, key16);
 }
 
 const char *settings_parent_domain(const struct settings *settings, const char *host)

@@ -71,11 +71,7 @@ struct xfr_server {
 /* Returns true if we are still configured to publish `pool`. */
 static bool is_configured(const struct settings *settings, const char *pool)
 {
-	for (unsigned i = 0; settings->publish && i < settings->pool_count; i++) {
-		if (strcmp(settings->pools[i].text, pool) == 0)
-			return true;
-	}
-	return false;
+	return settings->publish && domain_names_contain(settings->pools, settings->pool_count, pool);
 }
 
 static void respond(const struct xfr_server *server, struct buffer *out, struct bytes query, bool is_tcp)

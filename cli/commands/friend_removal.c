@@ -41,15 +41,6 @@ void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], stru
 	json_decref(routes);
 }
 
-static bool is_listed(const struct domain_list *list, const char *domain)
-{
-	for (unsigned i = 0; i < list->count; i++) {
-		if (strcmp(list->names[i], domain) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
  * Counts the messages in a queue summary entry, excluding canaries (our test messages). Messages that are
  * counted but not listed individually are assumed to be real mail.
@@ -73,7 +64,7 @@ static void count_queued(struct dependents *dependents, const json_t *queue, con
 
 		if (field_flag(entry, "is_outbound"))
 			continue;
-		if (relay == NULL && is_listed(&dependents->routed, field_text(entry, "domain")))
+		if (relay == NULL && domain_list_contains(&dependents->routed, field_text(entry, "domain")))
 			dependents->queued_here += count_real_mail(entry);
 		else if (has_key(relay, key))
 			dependents->queued_there += count_real_mail(entry);

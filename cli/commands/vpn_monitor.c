@@ -39,11 +39,9 @@ static void add_address(
 
 	if (address.length == 0)
 		return;
-	for (unsigned i = 0; i < friend->vpn_hosts.count; i++) {
-		if (strcmp(friend->vpn_hosts.list[i].text, address_text(&address).text) == 0)
-			return;
-	}
-	buffer_append_texts(line, " ", address_text(&address).text);
+	if (!domain_names_contain(
+	            friend->vpn_hosts.list, friend->vpn_hosts.count, address_text(&address).text))
+		buffer_append_texts(line, " ", address_text(&address).text);
 }
 
 /*

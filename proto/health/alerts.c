@@ -582,11 +582,8 @@ static void add_name(struct domain_list *names, const struct alert *alert, const
 
 	if (is_failing(alert) && check != NULL && check->diagnosis.code != alert->code)
 		name = alert->subject.cause;
-	for (unsigned i = 0; i < names->count; i++) {
-		if (strcmp(names->names[i], name) == 0)
-			return;
-	}
-	domain_list_add(names, text_bytes(name));
+	if (!domain_list_contains(names, name))
+		domain_list_add(names, text_bytes(name));
 }
 
 /* Chooses a domain whose mail receivers will accept, preferably the first. Returns "" if there is none. */

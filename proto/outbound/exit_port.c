@@ -20,13 +20,8 @@ bool exit_port_test_if_needed(struct exit_port_test *test, const struct context 
 
 static void add_domain(struct domain_list *domains, const char *domain)
 {
-	if (domain_check(domain, strlen(domain)) != RESULT_OK)
-		return;
-	for (unsigned i = 0; i < domains->count; i++) {
-		if (strcmp(domains->names[i], domain) == 0)
-			return;
-	}
-	domain_list_add(domains, text_bytes(domain));
+	if (domain_check(domain, strlen(domain)) == RESULT_OK && !domain_list_contains(domains, domain))
+		domain_list_add(domains, text_bytes(domain));
 }
 
 void exit_port_prepare(const struct exit_port_test *test, const struct context *ctx,

@@ -18,10 +18,8 @@ static bool could_be_claimed(const struct settings *settings, const char *domain
 {
 	uint8_t key16[KEY16_SIZE];
 
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (strcmp(domain, settings->pools[i].text) == 0)
-			return false;
-	}
+	if (domain_names_contain(settings->pools, settings->pool_count, domain))
+		return false;
 	return !settings_claims(settings, domain) && settings_static_route(settings, domain) == NULL &&
 	       !settings_member_name(settings, domain, key16) && !settings_is_pool_host(settings, domain);
 }
@@ -107,10 +105,8 @@ static void add_to_sample(struct unclaimed_domains *unclaimed, struct context *c
 {
 	uint32_t place;
 
-	for (unsigned i = 0; i < unclaimed->sample_count; i++) {
-		if (strcmp(unclaimed->sample[i].text, domain) == 0)
-			return;
-	}
+	if (domain_names_contain(unclaimed->sample, unclaimed->sample_count, domain))
+		return;
 	unclaimed->report_count++;
 	if (unclaimed->sample_count < UNCLAIMED_SAMPLE_MAX)
 		place = unclaimed->sample_count++;

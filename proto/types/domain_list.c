@@ -41,6 +41,15 @@ void domain_list_add(struct domain_list *list, struct bytes name)
 	*(char **)array_add(&list->names, &list->count, sizeof *list->names) = copy;
 }
 
+bool domain_list_contains(const struct domain_list *list, const char *name)
+{
+	for (unsigned i = 0; i < list->count; i++) {
+		if (strcmp(list->names[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
 void domain_list_fini(struct domain_list *list)
 {
 	while (list->blocks != NULL) {

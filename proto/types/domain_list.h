@@ -17,5 +17,8 @@ struct domain_list {
 /* Appends a copy of `name`, which needs no NUL. */
 void domain_list_add(struct domain_list *list, struct bytes name);
 
+/* Returns true if `name` is in the list. Takes linear time. */
+bool domain_list_contains(const struct domain_list *list, const char *name);
+
 /* Frees the names and empties the list. */
 void domain_list_fini(struct domain_list *list);

@@ -9,11 +9,7 @@ const char *const mta_names[MTA_COUNT] = {"postfix", "exim", "other"};
 
 bool config_claims(const struct settings *settings, const char *domain)
 {
-	for (unsigned i = 0; i < settings->domain_count; i++) {
-		if (strcmp(settings->domains[i].text, domain) == 0)
-			return true;
-	}
-	return false;
+	return domain_names_contain(settings->domains, settings->domain_count, domain);
 }
 
 const struct friend *config_friend(const struct settings *settings, const uint8_t key[KEY_SIZE])

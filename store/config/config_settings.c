@@ -103,10 +103,8 @@ static bool set_pool(struct parser *p)
 
 	if (settings->pool_count == POOLS_MAX)
 		return reject(p, CONFIG_TOO_MANY_POOLS, "");
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (is(settings->pools[i].text, p->fields[1]))
-			return reject(p, CONFIG_DUPLICATE, p->fields[1]);
-	}
+	if (domain_names_contain(settings->pools, settings->pool_count, p->fields[1]))
+		return reject(p, CONFIG_DUPLICATE, p->fields[1]);
 	return parse_domain(p, p->fields[1], &settings->pools[settings->pool_count++]);
 }
 
