@@ -40,8 +40,7 @@ enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 		status = fail_as(ERROR_NOT_FOUND, "", "%s: %s", backup->name, strerror(errno));
 	else if (backup->archive.error != RESULT_OK)
 		status = backup_file_fail(backup);
-	if (fd >= 0)
-		close(fd);
+	close_if_open(fd);
 	return status;
 }
 

@@ -33,8 +33,7 @@ enum exit_status script_run(
 json_t *script_query(const struct cli *cli, const struct config *config, const char *name,
         const char *argument, const char *input, bool reports_errors);
 
-/* Runs JOB_MX_LOOKUP or JOB_MX_HERE. On failure, the result has no answers. Free it with job_result_fini().
- */
+/* Runs JOB_MX_LOOKUP or JOB_MX_HERE. A failure yields no answers. Free the result with job_result_fini(). */
 struct job_result script_look_up_mx(
         const struct cli *cli, const struct config *config, enum job type, const struct domain_list *domains);
 

@@ -35,12 +35,10 @@ struct audit {
 /* Returns the entry for `name`, adding it if necessary, or NULL if the list is full. */
 static struct tls_host *add_host(struct tls_audit *tls, const char *name)
 {
-	struct tls_host *host;
+	struct tls_host *host = unconst(tls_audit_find_host(tls, name));
 
-	for (unsigned i = 0; i < tls->host_count; i++) {
-		if (strcmp(tls->hosts[i].name, name) == 0)
-			return &tls->hosts[i];
-	}
+	if (host != NULL)
+		return host;
 	if (tls->host_count == TLS_HOSTS_MAX)
 		return NULL;
 	host = array_add(&tls->hosts, &tls->host_count, sizeof *host);

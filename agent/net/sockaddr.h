@@ -16,8 +16,7 @@ enum { SMTP_PORT = 25 };
 /* Converts an address and a port (in host byte order) to a socket address. */
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out);
 
-/* Get the local or the remote end of a socket. Return false unless it has an IPv4 or a native IPv6 address.
- */
+/* Get one end of a socket. Return false unless it has an IPv4 or a native IPv6 address. */
 bool socket_local_endpoint(int fd, struct endpoint *out);
 bool socket_remote_endpoint(int fd, struct endpoint *out);
 

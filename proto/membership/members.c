@@ -92,8 +92,7 @@ struct member *members_get_or_add(struct members *members, const uint8_t key[KEY
 	member = allocate(1, sizeof *member);
 	memcpy(member->key, key, KEY_SIZE);
 	member->distance = DISTANCE_INFINITE;
-	slot = array_insert(&members->list, &members->count, lower_bound(members, key, compare_to_key),
-	        sizeof(struct member *));
+	slot = sorted_insert(&members->list, &members->count, sizeof(struct member *), key, compare_to_key);
 	*slot = member;
 	return member;
 }

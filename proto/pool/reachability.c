@@ -147,15 +147,14 @@ static struct domain_name pool_to_probe(
 static bool relay_probe_init(struct relay_probe_request *request, const struct settings *settings,
         const struct member *relay, enum family family, unsigned pool_index)
 {
-	char label[HOST_LABEL_BYTES];
 	struct domain_name pool = pool_to_probe(settings, relay, pool_index);
+	struct domain_name host = host_in_pool(relay->card.name, relay->key, pool.text);
 
-	if (host_label(relay->card.name, strlen(relay->card.name), relay->key, label) != RESULT_OK)
-		return false;
 	*request =
 	        (struct relay_probe_request){.address = relay->public[family], .pins = relay->card.mx_pins};
 	memcpy(request->key, relay->key, KEY_SIZE);
-	return snprintf(request->host, sizeof request->host, "%s.%s", label, pool.text) <= DOMAIN_LENGTH_MAX;
+	memcpy(request->host, host.text, sizeof request->host);
+	return host.text[0] != '\0';
 }
 
 /* Returns true if the next probe of an address with this `result` counts against the budget. */

@@ -133,18 +133,13 @@ static unsigned rank_of(const struct settings *settings, const struct address *a
 	return address_is_loopback(address) ? 3 : 2;
 }
 
-static bool is_candidate(const struct upstream_addr_search *search, const struct address *address)
-{
-	return addresses_contain(search->candidates, search->count, address);
-}
-
 static void add_candidate(struct upstream_addr_search *search, enum upstream_family family,
         const struct settings *settings, const struct address *address)
 {
 	bool is_usable = address_is_usable_host(address) || address_is_loopback(address);
 	bool has_family = upstream_family_of(address) == family || settings->home_server.uses_proxy;
 
-	if (is_usable && has_family && !is_candidate(search, address))
+	if (is_usable && has_family && !addresses_contain(search->candidates, search->count, address))
 		*(struct address *)array_add(&search->candidates, &search->count, sizeof *address) = *address;
 }
 
@@ -166,7 +161,7 @@ void upstream_addr_search_init(struct upstream_addr_search *search, const struct
 				add_candidate(search, family, settings, &networks.prefixes[i].address);
 		}
 	}
-	if (is_candidate(search, &last->address)) {
+	if (addresses_contain(search->candidates, search->count, &last->address)) {
 		search->best.address = last->address;
 		search->best.last_good_client = last->last_good_client;
 	} else if (search->count > 0) {

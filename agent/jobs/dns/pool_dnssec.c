@@ -3,7 +3,6 @@
  * JOB_POOL_DNSSEC: fetches a pool's DS records from the parent zone and checks the signatures served by each
  * name server (SPEC 10.8, 10.9).
  */
-
 #include "agent/jobs/dns/rrsig.h"
 #include "agent/jobs/dns/validator.h"
 #include "agent/jobs/job.h"
