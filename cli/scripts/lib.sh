@@ -37,6 +37,11 @@ is_yunohost() {
 	command -v yunohost >/dev/null
 }
 
+# has_word LIST WORD
+has_word() {
+	case " $1 " in *" $2 "*) ;; *) return 1 ;; esac
+}
+
 # --- Messages ---
 #
 # A message is an English printf format plus arguments. dev/translations extracts it from calls to any
