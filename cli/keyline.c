@@ -8,6 +8,7 @@
 
 #include "cli/i18n.h"
 #include "proto/util/assert.h"
+#include "proto/util/reason.h"
 #include "store/config/config_parse.h"
 #include "store/lines.h"
 
@@ -165,13 +166,6 @@ static void unwrap(const char *text, unsigned splits, char out[KEYLINE_BYTES_MAX
 		text += length;
 	}
 	out[used] = '\0';
-}
-
-static bool is_printable_ascii(const char *text)
-{
-	while (*text >= ' ' && *text <= '~')
-		text++;
-	return *text == '\0';
 }
 
 static struct keyline_error parse_with_splits(const char *pasted, unsigned splits, struct keyline *out)

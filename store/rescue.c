@@ -90,13 +90,10 @@ static bool is_valid(const struct report_head *head)
 	       head->digest_count <= 1 + head->recipient_count && head->content_length <= COPY_SIZE_MAX;
 }
 
-static void make_printable(struct mailbox *address)
+static void sanitize_mailbox(struct mailbox *address)
 {
 	address->text[MAILBOX_SIZE - 1] = '\0';
-	for (char *at = address->text; *at != '\0'; at++) {
-		if ((uint8_t)*at < ' ' || (uint8_t)*at > '~')
-			*at = '?';
-	}
+	make_printable(address->text);
 }
 
 bool rescue_receive_report(int socket, struct rescue_report *report)
@@ -122,9 +119,9 @@ bool rescue_receive_report(int socket, struct rescue_report *report)
 	copy->recipient_count = head.recipient_count;
 	copy->digest_count = head.digest_count;
 	copy->content = bytes_of(content, head.content_length);
-	make_printable(&copy->sender);
+	sanitize_mailbox(&copy->sender);
 	for (unsigned i = 0; i < copy->recipient_count; i++)
-		make_printable(&copy->recipients[i]);
+		sanitize_mailbox(&copy->recipients[i]);
 	return true;
 }
 

@@ -75,14 +75,6 @@ static struct queue_answer *find_pending_answer(
 	return NULL;
 }
 
-static void make_printable(char *text)
-{
-	for (; *text != '\0'; text++) {
-		if (*text < ' ' || *text > '~')
-			*text = '?';
-	}
-}
-
 bool queue_queries_on_message(struct queue_queries *queries, const struct received *received)
 {
 	const struct message *message = received->message;

@@ -99,6 +99,21 @@ struct reason reason_as_text(struct reason reason)
 	return reason.text[0] != '\0' ? reason_about(reason.text, name) : name;
 }
 
+bool is_printable_ascii(const char *text)
+{
+	while (*text >= ' ' && *text <= '~')
+		text++;
+	return *text == '\0';
+}
+
+void make_printable(char *text)
+{
+	for (; *text != '\0'; text++) {
+		if (*text < ' ' || *text > '~')
+			*text = '?';
+	}
+}
+
 void sanitize_text(struct bytes text, char out[REASON_SIZE])
 {
 	size_t length = text.length < REASON_SIZE - 1 ? text.length : REASON_SIZE - 1;

@@ -103,5 +103,11 @@ void reason_store(const struct reason **stored, const struct reason *reason);
 /* Flattens the reason to untranslated text, for display only. */
 struct reason reason_as_text(struct reason reason);
 
+/* Returns true if `text` has only printable ASCII. */
+bool is_printable_ascii(const char *text);
+
+/* Replaces anything but printable ASCII with "?". */
+void make_printable(char *text);
+
 /* Copies as much of `text` as fits, replacing anything but printable ASCII with "?". */
 void sanitize_text(struct bytes text, char out[REASON_SIZE]);

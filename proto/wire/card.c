@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/wire/card.h"
 
+#include "proto/util/reason.h"
+
 static const struct field pin_fields[] = {{.type = FIELD_COPY, .size = PIN_SIZE}};
 const struct schema pin_schema = {SCHEMA(uint8_t[PIN_SIZE], pin_fields), .framing = FRAMING_NONE};
 
@@ -69,16 +71,10 @@ static bool is_empty_or_host(const struct address *address, unsigned family_leng
 	return address->length == 0 || (address->length == family_length && address_is_usable_host(address));
 }
 
-static bool is_printable(const char *text)
-{
-	while (*text >= ' ' && *text <= '~')
-		text++;
-	return *text == '\0';
-}
-
 static bool has_valid_names(const struct card *card)
 {
-	return member_name_check(card->name, strlen(card->name)) == RESULT_OK && is_printable(card->software);
+	return member_name_check(card->name, strlen(card->name)) == RESULT_OK &&
+	       is_printable_ascii(card->software);
 }
 
 static bool has_valid_addresses(const struct card *card)
