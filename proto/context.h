@@ -48,6 +48,12 @@ void context_persist(struct context *ctx, const char *name, struct bytes value);
  */
 const char *context_name_of(const struct context *ctx, const uint8_t *key);
 
+/* Returns the Unix time. It is at least 1, so that 0 can mean "never". */
+static inline uint64_t context_now_s(const struct context *ctx)
+{
+	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
+}
+
 /* Records a change or failure, which makes checks run more often for a while (util/steady_state.h). */
 static inline void context_note_change(struct context *ctx)
 {

@@ -112,11 +112,6 @@ static bool is_about_member(const struct alert *alert, const uint8_t member[KEY_
 	return strcmp(alert->subject.member, key16_text(member).text) == 0;
 }
 
-static uint64_t now_s(const struct context *ctx)
-{
-	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
-}
-
 void alerts_restore(struct alerts *alerts, struct bytes value)
 {
 	struct record record = {.since_s = 0};
@@ -236,7 +231,7 @@ static int64_t retest_ms(const struct alert *alert)
 static bool is_rate_limited(const struct alert *alert, const struct context *ctx)
 {
 	return alert_subject_is_weekly(&alert->subject) && was_reported(alert) &&
-	       now_s(ctx) < alert->sent_s + ALERT_WEEK_S;
+	       context_now_s(ctx) < alert->sent_s + ALERT_WEEK_S;
 }
 
 /* Returns true if a failing subject starts over, as though it had never been reported. */
@@ -262,8 +257,8 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 	if (alert->hidden_ms != 0 && !is_raised(alert) && !is_first_outage(alerts, alert) &&
 	        alert->reveals++ < ALERT_REVEALS_MAX)
 		alert->quiet_until_ms = ctx->now.mono_ms + retest_ms(alert);
-	if (alert->paused_s != 0 && alert->paused_s <= now_s(ctx) && alert->failing_ms != 0) {
-		alert->since_s += now_s(ctx) - alert->paused_s;
+	if (alert->paused_s != 0 && alert->paused_s <= context_now_s(ctx) && alert->failing_ms != 0) {
+		alert->since_s += context_now_s(ctx) - alert->paused_s;
 		alert->has_relapsed = true;
 	}
 	note_extent(alert, ctx, subject->extent);
@@ -271,17 +266,17 @@ static void note_failing(struct alerts *alerts, struct context *ctx, const struc
 	alert->hidden_ms = 0;
 	alert->paused_s = 0;
 	alert->failing_ms = max_ms(ctx->now.mono_ms, 1);
-	if (alert->sent_s > now_s(ctx)) /* the clock was set back */
-		alert->sent_s = now_s(ctx);
-	if (alert->since_s == 0 || alert->since_s > now_s(ctx)) {
-		alert->since_s = now_s(ctx);
+	if (alert->sent_s > context_now_s(ctx)) /* the clock was set back */
+		alert->sent_s = context_now_s(ctx);
+	if (alert->since_s == 0 || alert->since_s > context_now_s(ctx)) {
+		alert->since_s = context_now_s(ctx);
 		persist(ctx, alert);
 	}
 }
 
 static bool has_lasted(const struct alert *alert, const struct context *ctx)
 {
-	return now_s(ctx) >= alert->since_s + ALERT_DELAY_S;
+	return context_now_s(ctx) >= alert->since_s + ALERT_DELAY_S;
 }
 
 /* --- Subjects that are no longer seen --- */
@@ -424,7 +419,7 @@ static void note_absent(struct alert *alert, const struct context *ctx)
 {
 	alert->condition = CONDITION_ABSENT;
 	if (alert->paused_s == 0)
-		alert->paused_s = now_s(ctx);
+		alert->paused_s = context_now_s(ctx);
 }
 
 static void update_from_findings(struct alerts *alerts, struct context *ctx,
@@ -456,7 +451,7 @@ static void update_from_findings(struct alerts *alerts, struct context *ctx,
 /* Returns true if an unreported problem has been gone for long, compared with how long it lasted. */
 static bool was_transient(const struct alert *alert, const struct context *ctx)
 {
-	int64_t gone_ms = llabs((int64_t)now_s(ctx) - (int64_t)alert->paused_s) * 1000;
+	int64_t gone_ms = llabs((int64_t)context_now_s(ctx) - (int64_t)alert->paused_s) * 1000;
 	int64_t lasted_s = (int64_t)alert->paused_s - (int64_t)alert->since_s;
 
 	return gone_ms >= ALERT_PAUSE_MS || (gone_ms >= ALERT_CLEAR_MS && gone_ms / 1000 >= lasted_s / 2);
@@ -516,7 +511,7 @@ static bool is_critical(const struct alert *alert)
 static bool needs_reminder(const struct alert *alert, const struct context *ctx)
 {
 	return is_failing(alert) && was_reported(alert) && is_critical(alert) &&
-	       now_s(ctx) >= alert->sent_s + ALERT_REMINDER_S;
+	       context_now_s(ctx) >= alert->sent_s + ALERT_REMINDER_S;
 }
 
 static bool is_due(const struct alert *alert, const struct context *ctx, const struct path_checks *checks)
@@ -681,7 +676,7 @@ static void on_sent(struct alert *alert, struct context *ctx, enum alert_kind ki
 	const char *detail = is_raised(alert) && kind == ALERT_FIRING ? "reminder" : NULL;
 
 	alert->audience = kind == ALERT_FIRING ? AUDIENCE_OPERATOR : AUDIENCE_NOBODY;
-	alert->sent_s = now_s(ctx);
+	alert->sent_s = context_now_s(ctx);
 	context_event(
 	        ctx, &(struct event){.code = is_raised(alert) ? EVENT_ALERT_RAISED : EVENT_ALERT_CLEARED,
 	                     .detail = detail,
@@ -696,7 +691,7 @@ static void on_local_copy(struct alert *alert, struct context *ctx)
 {
 	if (!is_raised(alert))
 		alert->audience = AUDIENCE_POSTMASTER;
-	alert->sent_s = now_s(ctx);
+	alert->sent_s = context_now_s(ctx);
 	persist(ctx, alert);
 }
 

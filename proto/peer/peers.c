@@ -122,7 +122,8 @@ static void flush_output(struct peer *peer, struct context *ctx)
 	buffer_take(output, &effect->data, &effect->length);
 }
 
-bool peer_handles(const struct peer *peer, enum message_type type)
+/* Returns true if `type` is mandatory or advertised in the peer's hello (SPEC 5.3). */
+static bool peer_handles(const struct peer *peer, enum message_type type)
 {
 	return type <= MESSAGE_LAST_MANDATORY || (peer->session.hello.features >> type & 1) != 0;
 }

@@ -113,9 +113,6 @@ int64_t peers_deadline(const struct peers *peers);
 /* Returns the peer whose session with `key` is up, or NULL. */
 struct peer *peers_up(const struct peers *peers, const uint8_t key[KEY_SIZE]);
 
-/* Returns true if `type` is mandatory or advertised in the peer's hello (SPEC 5.3). */
-bool peer_handles(const struct peer *peer, enum message_type type);
-
 /*
  * Sends `message`, which is borrowed. Does nothing before the handshake is complete, after a close, or if the
  * peer does not handle its type.

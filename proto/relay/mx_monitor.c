@@ -146,7 +146,11 @@ void mx_monitor_refresh(struct mx_monitor *monitor, const struct context *ctx, s
 
 /* --- Results --- */
 
-bool mx_host_is_member_name(
+/*
+ * Returns true and sets `key` if the MX host identifies a member (SPEC 8.3). Inside a pool, any KEY16 counts.
+ * Elsewhere it must be a known key, since any 16-letter label also parses as a KEY16.
+ */
+static bool mx_host_is_member_name(
         const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE])
 {
 	if (settings_member_name(ctx->settings, host, key))

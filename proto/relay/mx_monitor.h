@@ -87,13 +87,6 @@ const struct mx_status *mx_monitor_get(const struct mx_monitor *monitor, const c
 const struct mx_status *mx_monitor_get_next(
         const struct mx_monitor *monitor, const char *domain, unsigned *position);
 
-/*
- * Returns true and sets `key` if the MX host identifies a member (SPEC 8.3). Inside a pool, any KEY16 counts.
- * Elsewhere it must be a known key, since any 16-letter label also parses as a KEY16.
- */
-bool mx_host_is_member_name(
-        const struct context *ctx, const struct members *members, const char *host, uint8_t key[KEY16_SIZE]);
-
 /* Returns the record in `answer` that determines the owner (SPEC 8.3) and sets `owner`, or returns NULL. */
 const struct mx_record *mx_find_owner(const struct context *ctx, const struct members *members,
         const struct mx_answer *answer, uint8_t owner[KEY16_SIZE]);

@@ -47,11 +47,6 @@ static void persist(struct context *ctx, const struct outage *outage)
 	persist_put(ctx, PERSIST_OUTAGE, bytes_of(outage->member, KEY_SIZE), &record_schema, outage);
 }
 
-static uint64_t wall_s(const struct context *ctx)
-{
-	return (uint64_t)max_ms(ctx->now.wall_ms / 1000, 1);
-}
-
 /* --- The address --- */
 
 static void send_address(const void *data, struct context *ctx, struct feed *feed, struct peer *peer,
@@ -112,8 +107,8 @@ static void update_down_since(struct outage *outage, struct context *ctx, const 
 
 	if (home == NULL || home->status == HOME_GOOD)
 		since_s = 0;
-	else if (home->is_failing && (since_s == 0 || since_s > wall_s(ctx)))
-		since_s = wall_s(ctx);
+	else if (home->is_failing && (since_s == 0 || since_s > context_now_s(ctx)))
+		since_s = context_now_s(ctx);
 	if (since_s == outage->down_since_s)
 		return;
 	outage->down_since_s = since_s;
@@ -157,7 +152,7 @@ static bool find_due_notice(const struct context *ctx, const struct outage *outa
 {
 	const struct member *member = members_find(inputs->members, outage->member);
 	const struct home_state *home = home_monitor_get(inputs->homes, outage->member);
-	uint64_t now_s = wall_s(ctx);
+	uint64_t now_s = context_now_s(ctx);
 	int64_t left_s = seconds_until_mail_expires(routes, inputs->queue, outage->member, now_s);
 	unsigned rank;
 
@@ -247,7 +242,7 @@ bool outage_notices_on_result(struct outage_notices *notices, struct context *ct
 
 	if (outage == NULL || result->error != JOB_OK) /* the agent logs failures */
 		return false;
-	outage->sent_s[outage->job_kind] = wall_s(ctx);
+	outage->sent_s[outage->job_kind] = context_now_s(ctx);
 	persist(ctx, outage);
 	context_event(ctx, &(struct event){.code = EVENT_OUTAGE_NOTICE,
 	                           .member = outage->member,

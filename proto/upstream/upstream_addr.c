@@ -84,7 +84,8 @@ struct upstream_route upstream_local_route(
 	return route;
 }
 
-enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *result)
+/* Classifies an upstream address from the `result` of connecting to it as an external client. */
+static enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *result)
 {
 	if (result->failure == FAILURE_NO_ROUTING_RULE)
 		return UPSTREAM_ADDR_NO_RULE;

@@ -94,9 +94,6 @@ struct upstream_listeners {
 struct upstream_route upstream_local_route(
         const struct upstream_addr *addr, struct upstream_listeners listeners);
 
-/* Classifies an upstream address from the `result` of connecting to it as an external client. */
-enum upstream_addr_state upstream_addr_state_of(const struct exchange_result *result);
-
 /*
  * Updates `addr` from a real client's connection. Connection failures are ignored, since the server may have
  * banned that client.
