@@ -66,7 +66,7 @@ static void probe_next(struct open_relay_check *test)
 {
 	while (test->next < test->networks.count) {
 		struct endpoint server = {test->networks.prefixes[test->next++].address,
-		        upstream_port(test->ingress->settings)};
+		        home_server_port(&test->ingress->settings->home_server)};
 		enum upstream_family family = upstream_family_of(&server.address);
 
 		if (!is_planned(test, &server.address))

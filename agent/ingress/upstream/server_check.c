@@ -137,7 +137,7 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 	json_t *report = json_object(), *results = json_array();
 	bool is_printed;
 
-	if (upstream_port(settings) != port || !upstream_is_local(settings)) {
+	if (home_server_port(&settings->home_server) != port || !upstream_is_local(settings)) {
 		settings->home_server = (struct home_server){.port = port};
 		settings->relay = false; /* trust the caller that this port is not the relay's */
 	}

@@ -53,7 +53,8 @@ static enum client_visibility visibility_of(const struct ingress *ingress)
 
 	if (!upstream_is_local(settings))
 		return settings->home_server.uses_proxy ? CLIENT_VISIBLE : CLIENT_REMOTE;
-	if (!settings->home_server.uses_proxy && !transparent_is_ready(&any_client, upstream_port(settings)))
+	if (!settings->home_server.uses_proxy &&
+	        !transparent_is_ready(&any_client, home_server_port(&settings->home_server)))
 		return CLIENT_NO_RULE;
 	return upstream_addr_visibility(&ingress->upstream_addrs[UPSTREAM_IPV4],
 	        settings->home_server.is_hidden, ingress->is_blocked);
@@ -230,8 +231,8 @@ static void start_round(struct ingress *ingress)
 /* Returns the inode of the server's listening socket, or 0 if none is visible on this machine. */
 static uint32_t server_socket(const struct ingress *ingress)
 {
-	const struct endpoint server = {
-	        ingress->upstream_addrs[UPSTREAM_IPV4].address, upstream_port(ingress->settings)};
+	const struct endpoint server = {ingress->upstream_addrs[UPSTREAM_IPV4].address,
+	        home_server_port(&ingress->settings->home_server)};
 
 	return upstream_is_local(ingress->settings) && server.address.length > 0
 	               ? socket_table_listener(&server)

@@ -89,11 +89,6 @@ bool upstream_is_local(const struct settings *settings)
 	       sockaddr_is_local(&address);
 }
 
-uint16_t upstream_port(const struct settings *settings)
-{
-	return home_server_port(&settings->home_server);
-}
-
 struct upstream_request upstream_probe_of(const char *domain)
 {
 	struct upstream_request request = {.plan.wants_tls = true};
@@ -710,7 +705,7 @@ struct upstream *upstream_open(struct ingress *ingress)
 
 	upstream->ingress = ingress;
 	upstream->server = ingress->settings->home_server;
-	upstream->server.port = upstream_port(ingress->settings);
+	upstream->server.port = home_server_port(&ingress->settings->home_server);
 	upstream->is_local = upstream_is_local(ingress->settings);
 	uv_timer_init(&ingress->loop, &upstream->start_timer);
 	upstream->start_timer.data = upstream;

@@ -25,9 +25,6 @@ typedef void upstream_done_fn(void *context, const struct exchange_result *resul
 /* Returns true if the server is on this machine or in one of its containers. */
 bool upstream_is_local(const struct settings *settings);
 
-/* Returns the server's port. */
-uint16_t upstream_port(const struct settings *settings);
-
 /* Runs one exchange. `done` is called once from the event loop, never synchronously. */
 void upstream_start(struct ingress *ingress, const struct upstream_request *request, upstream_done_fn *done,
         void *context);
