@@ -19,9 +19,17 @@
 
 /* --- Impact of removing a friend --- */
 
-static bool has_key(const json_t *member, const uint8_t key[KEY_SIZE])
+void add_domains_of(const json_t *routes, const char *key, struct domain_list *out)
 {
-	return strcmp(field_text(member, "key"), key_text(key).text) == 0;
+	for (size_t i = 0; i < json_array_size(routes); i++) {
+		const json_t *route = json_array_get(routes, i);
+		const char *domain = field_text(route, "domain");
+
+		/* Validate the domain: meshd is untrusted, and the list may go to a root script. */
+		if (field_equals(field_object(route, "member"), "key", key) &&
+		        domain_check(domain, strlen(domain)) == RESULT_OK)
+			domain_list_add(out, text_bytes(domain));
+	}
 }
 
 void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out)
@@ -29,15 +37,7 @@ void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], stru
 	json_t *routes;
 
 	client_call(cli, "routes", 0, NULL, &routes);
-	for (size_t i = 0; i < json_array_size(routes); i++) {
-		const json_t *route = json_array_get(routes, i);
-		const char *domain = field_text(route, "domain");
-
-		/* Validate the domain: meshd is untrusted, and the list may go to a root script. */
-		if (has_key(field_object(route, "member"), key) &&
-		        domain_check(domain, strlen(domain)) == RESULT_OK)
-			domain_list_add(out, text_bytes(domain));
-	}
+	add_domains_of(routes, key_text(key).text, out);
 	json_decref(routes);
 }
 
@@ -66,7 +66,7 @@ static void count_queued(struct dependents *dependents, const json_t *queue, con
 			continue;
 		if (relay == NULL && domain_list_contains(&dependents->routed, field_text(entry, "domain")))
 			dependents->queued_here += count_real_mail(entry);
-		else if (has_key(relay, key))
+		else if (field_equals(relay, "key", key_text(key).text))
 			dependents->queued_there += count_real_mail(entry);
 	}
 }

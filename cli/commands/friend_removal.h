@@ -19,6 +19,9 @@ struct dependents {
 /* Adds the domains routed to the member `key` to `out`. Adds nothing if meshd does not respond. */
 void add_routed_domains(const struct cli *cli, const uint8_t key[KEY_SIZE], struct domain_list *out);
 
+/* Like add_routed_domains(), given meshd's `routes` response and the key as text. */
+void add_domains_of(const json_t *routes, const char *key, struct domain_list *out);
+
 /* Queries meshd. Call this before editing the configuration. Free the result with dependents_fini(). */
 struct dependents dependents_get(const struct cli *cli, const uint8_t key[KEY_SIZE]);
 void dependents_fini(struct dependents *dependents);

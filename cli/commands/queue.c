@@ -48,16 +48,7 @@ static enum exit_status add_member_domains(const struct cli *cli, char *name, st
 		client_fail();
 	else if (status == EXIT_FAILED)
 		client_fail_with(cli, routes);
-	for (size_t i = 0; i < json_array_size(routes); i++) {
-		const json_t *route = json_array_get(routes, i);
-		const char *domain = field_text(route, "domain");
-		const char *owner = field_text(field_object(route, "member"), "key");
-
-		/* Validate the domain: meshd is untrusted, and the list goes to a root script. */
-		if (strcmp(owner, field_text(member, "key")) == 0 &&
-		        domain_check(domain, strlen(domain)) == RESULT_OK)
-			domain_list_add(out, text_bytes(domain));
-	}
+	add_domains_of(routes, field_text(member, "key"), out);
 	json_decref(routes);
 	json_decref(member);
 	return status;
