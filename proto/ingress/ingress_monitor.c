@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/ingress_monitor.h"
 
-#include <stdlib.h>
-
-#include "proto/util/alloc.h"
+#include "proto/wire/record.h"
 
 enum {
 	PROBE_POLL_MS = 700,
@@ -14,9 +12,7 @@ enum {
 
 void ingress_monitor_fini(struct ingress_monitor *monitor)
 {
-	free(monitor->status.domains);
-	free(monitor->status.counts);
-	free(monitor->status.canaries);
+	record_fini(&ingress_status_schema, &monitor->status);
 	*monitor = (struct ingress_monitor){.is_known = false};
 }
 
@@ -33,14 +29,8 @@ bool ingress_monitor_awaits_probe(const struct ingress_monitor *monitor)
 static void store_report(
         struct ingress_monitor *monitor, const struct context *ctx, const struct ingress_status *report)
 {
-	free(monitor->status.domains);
-	free(monitor->status.counts);
-	free(monitor->status.canaries);
-	monitor->status = *report;
-	monitor->status.domains = array_copy(report->domains, report->domain_count, sizeof *report->domains);
-	monitor->status.counts = array_copy(report->counts, report->count_count, sizeof *report->counts);
-	monitor->status.canaries =
-	        array_copy(report->canaries, report->canary_count, sizeof *report->canaries);
+	record_fini(&ingress_status_schema, &monitor->status);
+	record_copy(&ingress_status_schema, &monitor->status, report);
 	if (memcmp(report->occupant.relay, local_relay_key, KEY_SIZE) == 0)
 		memcpy(monitor->status.occupant.relay, ctx->key, KEY_SIZE);
 	for (unsigned i = 0; i < report->count_count; i++) {
