@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/i18n.h"
+#include "cli/render/finding_text.h"
 #include "cli/render/mta_sts.h"
 #include "cli/render/text.h"
 #include "cli/script.h"
@@ -17,11 +18,6 @@ static void classify(json_t *fact)
 
 	json_object_set_new(fact, "needs_action", json_boolean(severity >= SEVERITY_ACTION));
 	json_object_set_new(fact, "age_s", json_integer(0));
-}
-
-bool fact_is_not_run(const json_t *fact)
-{
-	return field_equals(fact, "code", finding_type(FINDING_CHECK_NOT_RUN)->name);
 }
 
 json_t *facts_gather(const struct cli *cli, const json_t *status, bool is_doctor)

@@ -9,9 +9,6 @@
 
 #include "cli/cli.h"
 
-/* Tests whether `fact` reports that a check could not be run. */
-bool fact_is_not_run(const json_t *fact);
-
 /*
  * Runs the checks and returns a new array of findings. `status` is meshd's `status` response, or NULL if
  * unavailable. `is_doctor` adds the slower checks: setup dry runs, SPF and MTA-STS. If the checks cannot run

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 
 /* All fields are allocated and never NULL. An absent part is "". */
@@ -43,3 +44,6 @@ void finding_print_item(FILE *out, const json_t *view, const json_t *finding);
  * explains the finding, uses the fact's remedy and sets "explained_by" to the fact's code.
  */
 void finding_annotate(const json_t *view, json_t *finding);
+
+/* Tests whether `fact` reports that a check could not be run. */
+bool fact_is_not_run(const json_t *fact);
