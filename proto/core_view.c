@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "proto/core_state.h"
-#include "proto/health/domain_findings.h"
-#include "proto/health/static_mx.h"
+#include "proto/health/diagnosis/domain_findings.h"
+#include "proto/health/diagnosis/static_mx.h"
 #include "proto/util/alloc.h"
 
 /* --- This server --- */

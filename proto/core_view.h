@@ -9,14 +9,14 @@
 #pragma once
 
 #include "proto/core.h"
-#include "proto/health/alert_subject.h"
-#include "proto/health/check_round.h"
-#include "proto/health/dns_records.h"
-#include "proto/health/dnssec_findings.h"
-#include "proto/health/mta_sts.h"
-#include "proto/health/outbound.h"
+#include "proto/health/alerts/alert_subject.h"
+#include "proto/health/diagnosis/check_round.h"
+#include "proto/health/diagnosis/dnssec_findings.h"
+#include "proto/health/dns_advice/dns_records.h"
+#include "proto/health/dns_advice/mta_sts.h"
 #include "proto/health/relay_health.h"
-#include "proto/health/warnings.h"
+#include "proto/health/warnings/outbound.h"
+#include "proto/health/warnings/warnings.h"
 #include "proto/reports/queue_query.h"
 
 /* This server as a whole. */
@@ -118,7 +118,7 @@ struct mx_view {
 	uint32_t ttl_s;                    /* local domains only: highest TTL returned; 0 if unknown */
 };
 
-/* Outbound mail. See health/outbound.h. */
+/* Outbound mail. See health/warnings/outbound.h. */
 struct outbound_view {
 	bool is_set_up, is_listening;
 	enum evidence_state state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The list of DNS records (proto/health/dns_records.h) as JSON.
+ * The list of DNS records (proto/health/dns_advice/dns_records.h) as JSON.
  */
 #pragma once
 

@@ -11,7 +11,7 @@
 #include "agent/jobs/smtp/certificate.h"
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
-#include "proto/health/mx_tls.h"
+#include "proto/health/diagnosis/mx_tls.h"
 #include "store/process.h"
 
 enum {

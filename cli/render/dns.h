@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Formats the "dns_records" of a response (proto/health/dns_records.h). Everything here is sanitized, since
- * operators paste it.
+ * Formats the "dns_records" of a response (proto/health/dns_advice/dns_records.h). Everything here is
+ * sanitized, since operators paste it.
  */
 #pragma once
 
 #include "cli/render/text.h"
-#include "proto/health/dns_state.h"
+#include "proto/health/dns_advice/dns_state.h"
 
 /* Returns the record's name relative to its zone, or "@". The caller frees it. */
 char *dns_name_new(const json_t *record);

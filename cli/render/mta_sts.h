@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Turns a domain's "mta_sts" object from meshd (proto/health/mta_sts.h) into instructions. Everything is
- * sanitized, since operators paste it.
+ * Turns a domain's "mta_sts" object from meshd (proto/health/dns_advice/mta_sts.h) into instructions.
+ * Everything is sanitized, since operators paste it.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The requests and results of the jobs that test outbound mail (health/outbound.h). Pure.
+ * The requests and results of the jobs that test outbound mail (health/warnings/outbound.h). Pure.
  */
 #pragma once
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Schedules probes of the configured exits and checks of each local domain's SPF record against their
- * addresses. The scheduler stores the results and health/outbound.h evaluates them. Exits that are only
- * on offer are looked up too, because their records must be in DNS before they are used.
+ * addresses. The scheduler stores the results and health/warnings/outbound.h evaluates them. Exits that are
+ * only on offer are looked up too, because their records must be in DNS before they are used.
  *
  * A former exit's address is remembered until no SPF record lists it, because the next user of that address
  * could otherwise send mail as us. But the address is only the exit's claim, and may really be another of our

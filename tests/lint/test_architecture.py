@@ -33,6 +33,10 @@ LAYERS = (
     "proto/announce",
     "proto/monitors",
     "proto/health",
+    "proto/health/diagnosis",
+    "proto/health/dns_advice",
+    "proto/health/warnings",
+    "proto/health/alerts",
     "proto/core",  # the files core*.[ch]
     "store",
     "agent",

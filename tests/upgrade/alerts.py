@@ -5,7 +5,7 @@ from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-DELAY_SECONDS = 600  # ALERT_DELAY_S and ALERT_REDETECT_MS in proto/health/alerts.h
+DELAY_SECONDS = 600  # ALERT_DELAY_S and ALERT_REDETECT_MS in proto/health/alerts/alerts.h
 _COMMAND, _LOG = "/usr/local/bin/record-alert", f"/var/lib/meshd/{NET}/alerts.log"
 
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/health/alerts.h"
+#include "proto/health/alerts/alerts.h"
 #include "tests/unit/support/cluster.h"
 
 enum { DAY_S = 86400, CLOSING_S = 15 * 60 }; /* enough to delete a closed route and be redialed */
