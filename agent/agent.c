@@ -5,8 +5,8 @@
 #include "agent/log.h"
 #include "agent/net/tls.h"
 #include "proto/context.h"
-#include "store/file.h"
-#include "store/vpn_config.h"
+#include "store/config/vpn_config.h"
+#include "store/os/file.h"
 
 struct timestamp agent_now(void)
 {

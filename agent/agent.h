@@ -17,7 +17,7 @@
 #include "proto/event.h"
 #include "proto/health/host_status.h"
 #include "store/config/config_files.h"
-#include "store/event_history.h"
+#include "store/state/event_history.h"
 
 struct agent {
 	struct paths paths;

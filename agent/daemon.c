@@ -16,8 +16,8 @@
 #include "agent/state_restore.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "store/identity.h"
-#include "store/state_db.h"
+#include "store/config/identity.h"
+#include "store/state/state_db.h"
 
 enum { CORE_SEED_SIZE = 32 };
 

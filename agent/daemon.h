@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Exit status for a usage or configuration error. Tells systemd not to restart meshd. */
 enum { EXIT_MISCONFIGURED = 2 };

@@ -9,8 +9,8 @@
 #include "agent/net/xfr_server.h"
 #include "proto/core_view.h"
 #include "proto/util/assert.h"
-#include "store/current_address.h"
-#include "store/state_db.h"
+#include "store/ipc/current_address.h"
+#include "store/state/state_db.h"
 
 enum {
 	SEND_QUEUE_BYTES = 64 * 1024 * 1024, /* total across all sessions */

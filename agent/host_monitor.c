@@ -8,9 +8,9 @@
 #include "agent/net/tls.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
-#include "store/local_addresses.h"
-#include "store/state_db.h"
-#include "store/vpn_config.h"
+#include "store/config/vpn_config.h"
+#include "store/os/local_addresses.h"
+#include "store/state/state_db.h"
 
 /* Returns true if the last reload failed to read a file, and another attempt may succeed. */
 static bool should_retry(const struct agent *agent)

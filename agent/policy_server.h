@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Serves requests from standard input until EOF. Returns the exit status. */
 int policy_server_main(const struct paths *paths, const char *name);

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "store/ingress_relays.h"
-#include "store/process.h"
-#include "store/state_db.h"
+#include "store/ipc/ingress_relays.h"
+#include "store/os/process.h"
+#include "store/state/state_db.h"
 
 enum { DUMP_TIMEOUT_MS = 20000 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Restores the core from the previous run's state DB. A corrupt LMDB file can crash its reader
- * (store/state_db.h), so a child process reads it and pipes the entries to us. If the child crashes, we use
- * the entries received so far.
+ * (store/state/state_db.h), so a child process reads it and pipes the entries to us. If the child crashes, we
+ * use the entries received so far.
  */
 #pragma once
 

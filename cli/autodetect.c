@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
-#include "store/file.h"
-#include "store/local_addresses.h"
+#include "store/os/file.h"
+#include "store/os/local_addresses.h"
 
 struct net_list autodetect_nets(const char *prefix, const char *program)
 {

@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "store/config/config_parse.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 struct net_list {
 	unsigned count;

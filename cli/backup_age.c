@@ -9,7 +9,7 @@
 
 #include "cli/render/text.h"
 #include "store/config/config_files.h"
-#include "store/identity.h"
+#include "store/config/identity.h"
 
 #define BACKUP_DATE_FILE ".last-backup"
 #define WATCHED_VARIABLE "MESHD_BACKUP_WATCHED" /* suppresses the reminder in nested meshctl calls */

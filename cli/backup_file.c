@@ -10,9 +10,9 @@
 
 #include "cli/autodetect.h"
 #include "proto/util/alloc.h"
-#include "store/file.h"
-#include "store/identity.h"
-#include "store/process.h"
+#include "store/config/identity.h"
+#include "store/os/file.h"
+#include "store/os/process.h"
 
 enum { ARCHIVE_SIZE_MAX = 256 * 1024 * 1024 }; /* even with a long recipient list, a backup is a few MiB */
 

@@ -16,8 +16,8 @@
 #include "proto/types/idn.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
-#include "store/file.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
+#include "store/os/file.h"
 
 static const char lock_name[] = ".edit.lock";
 

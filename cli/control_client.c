@@ -8,7 +8,7 @@
 #include "cli/render/config_error.h"
 #include "cli/render/text.h"
 #include "proto/util/assert.h"
-#include "store/control_socket.h"
+#include "store/ipc/control_socket.h"
 
 enum { TIMEOUT_S = 60 }; /* for each read or write on the socket */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshctl's client for the control socket (store/control_socket.h), including error reporting.
+ * meshctl's client for the control socket (store/ipc/control_socket.h), including error reporting.
  */
 #pragma once
 

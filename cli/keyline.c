@@ -9,8 +9,8 @@
 #include "cli/i18n.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
+#include "store/codec/lines.h"
 #include "store/config/config_parse.h"
-#include "store/lines.h"
 
 #define MAGIC_FAMILY "correomesh"
 #define MAGIC MAGIC_FAMILY "1"

@@ -7,7 +7,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 #define PROGRAM "meshctl"
 #define REMOTE_MARKER "{remote}"

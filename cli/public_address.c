@@ -5,7 +5,7 @@
 
 #include "cli/control_client.h"
 #include "cli/render/text.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 struct address public_address_parse(const struct settings *settings, const char *text)
 {

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/file.h"
-#include "store/relay_flags.h"
+#include "store/ipc/relay_flags.h"
+#include "store/os/file.h"
 
 #define STAMP_FILE_PREFIX "meshd-relay-config."
 

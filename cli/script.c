@@ -10,11 +10,11 @@
 #include "cli/public_address.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
-#include "store/file.h"
-#include "store/identity.h"
-#include "store/job_codec.h"
-#include "store/process.h"
-#include "store/vpn_config.h"
+#include "store/codec/job_codec.h"
+#include "store/config/identity.h"
+#include "store/config/vpn_config.h"
+#include "store/os/file.h"
+#include "store/os/process.h"
 
 enum { SCRIPT_ARGUMENTS_MAX = 8, SCRIPT_NAME_SIZE = 64 };
 

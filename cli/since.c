@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/util/alloc.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 enum { AGE_NUMBER_MAX = 100000 };
 

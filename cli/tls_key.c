@@ -5,8 +5,8 @@
 #include <openssl/pem.h>
 #include <sys/stat.h>
 
-#include "store/file.h"
-#include "store/paths.h"
+#include "store/os/file.h"
+#include "store/os/paths.h"
 
 /*
  * Peers verify only the key's hash, so make the certificate valid at any date. This notAfter means "never

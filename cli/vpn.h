@@ -10,7 +10,7 @@
 
 #include "cli/cli.h"
 #include "cli/keyline.h"
-#include "store/vpn_config.h"
+#include "store/config/vpn_config.h"
 
 /* Derives a member's managed VPN address from its key. */
 struct address vpn_address_of(const uint8_t key[KEY_SIZE]);

@@ -11,7 +11,7 @@
 #include "agent/control/json_outage.h"
 #include "agent/control/json_outbound.h"
 #include "proto/util/alloc.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 enum { ARGUMENTS_MAX = 1 + EXITS_MAX };
 

@@ -12,7 +12,7 @@
 #include "agent/log.h"
 #include "agent/net/sockaddr.h"
 #include "proto/util/assert.h"
-#include "store/vpn_config.h"
+#include "store/config/vpn_config.h"
 
 static const char *const health_state_names[HEALTH_STATES] = {
         [HEALTH_UNCONFIGURED] = "unconfigured",

@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Runs until a signal ends the process. Logs each change to standard error. */
 _Noreturn void guard_main(const struct paths *paths);

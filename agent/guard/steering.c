@@ -11,7 +11,7 @@
 
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 /* Without steering, each lookup picks one of two sockets at random: a 1 in 65,536 chance of a false pass. */
 enum { TEST_LOOKUPS = 16 };

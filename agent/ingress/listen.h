@@ -7,7 +7,7 @@
 #include <openssl/ssl.h>
 
 #include "proto/wire/card.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /*
  * Returns a non-blocking listening socket, or -1 with errno set. Uses IP_FREEBIND, so the VPN need not be up.

@@ -11,8 +11,8 @@
 #include "proto/ingress/backlog.h"
 #include "proto/ingress/canary_token.h"
 #include "proto/util/alloc.h"
-#include "store/json_file.h"
-#include "store/message_log.h"
+#include "store/codec/json_file.h"
+#include "store/state/message_log.h"
 
 enum {
 	HOUR_S = 3600,

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "agent/ingress/ingress.h"
-#include "store/quarantine.h"
+#include "store/state/quarantine.h"
 
 /* Reindexes the quarantine if meshctl changed it, deletes expired messages and updates the summary. */
 void records_maintain(struct ingress *ingress);

@@ -11,8 +11,8 @@
 #include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/types/idn.h"
-#include "store/helo_name.h"
-#include "store/quarantine.h"
+#include "store/ipc/helo_name.h"
+#include "store/state/quarantine.h"
 
 enum { BASE64_LINE_BYTES = 57, BASE64_LINE_SIZE = 76 + 1 }; /* RFC 2045 6.8 */
 

@@ -17,10 +17,10 @@
 #include "proto/ingress/admission.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "store/codec/lines.h"
 #include "store/config/config_files.h"
-#include "store/ingress_relays.h"
-#include "store/lines.h"
-#include "store/rescue.h"
+#include "store/ipc/ingress_relays.h"
+#include "store/ipc/rescue.h"
 
 enum {
 	MESHCTL = STDIN_FILENO,

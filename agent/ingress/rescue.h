@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * `meshd-ingress --rescue`: sockets and TLS for the rescue server (proto/ingress/rescue_server.h). meshctl
- * starts it with a socket as standard input (store/rescue.h). It does not connect to a mail server or store
- * any mail itself.
+ * starts it with a socket as standard input (store/ipc/rescue.h). It does not connect to a mail server or
+ * store any mail itself.
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /*
  * Runs the rescue server until meshctl closes the socket or, if meshctl hangs, until shortly after `minutes`.

@@ -16,8 +16,8 @@
 #include "proto/outbound/bounces.h"
 #include "proto/outbound/exit_selection.h"
 #include "proto/util/alloc.h"
-#include "store/local_addresses.h"
-#include "store/message_log.h"
+#include "store/os/local_addresses.h"
+#include "store/state/message_log.h"
 
 enum { DISK_TEST_INTERVAL_MS = 10 * 60000 };
 

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "agent/net/sockaddr.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 int64_t blocking_now_ms(void)
 {

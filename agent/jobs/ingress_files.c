@@ -10,8 +10,8 @@
 
 #include "agent/jobs/job.h"
 #include "agent/net/sockaddr.h"
-#include "store/ingress_relays.h"
-#include "store/ingress_status.h"
+#include "store/ipc/ingress_relays.h"
+#include "store/ipc/ingress_status.h"
 
 void job_relay_roster(
         const struct worker *worker, const struct job_request *request, struct job_result *result)

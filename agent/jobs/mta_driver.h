@@ -6,7 +6,7 @@
 #pragma once
 
 #include "agent/jobs/job.h"
-#include "store/process.h"
+#include "store/os/process.h"
 
 /*
  * Runs the job's driver with `input` in a clean environment. On failure, returns false and sets

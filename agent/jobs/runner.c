@@ -5,8 +5,8 @@
 
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
-#include "store/job_codec.h"
-#include "store/process.h"
+#include "store/codec/job_codec.h"
+#include "store/os/process.h"
 
 struct running_job {
 	struct running_job *next;

@@ -10,7 +10,7 @@
 #include <uv.h>
 
 #include "proto/jobs.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 struct job_runner;
 

@@ -9,7 +9,7 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "proto/relay/key_rollover.h"
-#include "store/record_json.h"
+#include "store/codec/record_json.h"
 
 enum { TLSA_TIMEOUT_MS = 45000, SMTP_TOOL_TIMEOUT_MS = 45000 };
 

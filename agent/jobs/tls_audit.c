@@ -12,7 +12,7 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "proto/health/diagnosis/mx_tls.h"
-#include "store/process.h"
+#include "store/os/process.h"
 
 enum {
 	POLICY_TIMEOUT_MS = 15000,

@@ -12,11 +12,11 @@
 #include "agent/jobs/mta_driver.h"
 #include "agent/jobs/script_tools.h"
 #include "agent/state_restore.h"
-#include "store/current_address.h"
-#include "store/file.h"
-#include "store/helo_name.h"
-#include "store/job_codec.h"
-#include "store/record_json.h"
+#include "store/codec/job_codec.h"
+#include "store/codec/record_json.h"
+#include "store/ipc/current_address.h"
+#include "store/ipc/helo_name.h"
+#include "store/os/file.h"
 
 /* Maps each job type to its function. Types without an entry are run by the MTA driver script. */
 #define JOB_ENTRY(NAME, name) [JOB_##NAME] = job_##name,

@@ -3,8 +3,8 @@
  * `meshd --job NAME` runs one job in a separate process, where it may block and where a parser crash loses
  * only one result.
  *
- * It reads a JSON request on standard input and writes a JSON result to standard output (store/job_codec.h).
- * On failure, it prints a JSON failure code, or one line on standard error, and exits with status 1.
+ * It reads a JSON request on stdin and writes a JSON result to stdout (store/codec/job_codec.h). On failure,
+ * it prints a JSON failure code, or one line on stderr, and exits with status 1.
  */
 #pragma once
 

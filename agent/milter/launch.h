@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /*
  * Opens the milter's socket and forks. The parent executes the command `master`. The child switches to the

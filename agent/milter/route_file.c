@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "proto/smtp/envelope.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 enum { PATTERN_SIZE = MAILBOX_SIZE + DOMAIN_LENGTH_MAX + sizeof "\n@\n" };
 

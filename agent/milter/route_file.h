@@ -10,7 +10,7 @@
 #pragma once
 
 #include "proto/milter/policy.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /*
  * Looks up the route for a lowercase recipient. USER+TAG is listed if USER is. Returns false if there is no

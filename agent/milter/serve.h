@@ -5,7 +5,7 @@
 #pragma once
 
 #include "agent/milter/tls_client.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* State that persists across sessions. */
 struct milter {

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "proto/util/reason.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 void sockaddr_of(const struct address *address, uint16_t port, struct sockaddr_storage *out)
 {

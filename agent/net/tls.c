@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/util/assert.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 static bool use_certificate(SSL_CTX *context, const struct paths *paths, const char *name)
 {

@@ -8,7 +8,7 @@
 
 #include "proto/wire/canary.h"
 #include "proto/wire/card.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Makes `context` present the certificate in /etc/meshd/NET/tls.pem. Returns false if it can't be read. */
 bool tls_use_own_certificate(SSL_CTX *context, const struct paths *paths);

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "agent/net/zone_rr.h"
-#include "store/identity.h"
+#include "store/config/identity.h"
 
 /* Derives the public DNSSEC key from a member's secret key. Returns false if OpenSSL lacks P-256. */
 bool zone_signer_public_key(const uint8_t secret[IDENTITY_SECRET_SIZE], uint8_t key[DNSKEY_SIZE]);

@@ -20,8 +20,8 @@
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "proto/util/alloc.h"
-#include "store/file.h"
-#include "store/process.h"
+#include "store/os/file.h"
+#include "store/os/process.h"
 
 /*
  * The paths that an archive may contain. Each is `directory`/NET`suffix`, and belongs to the systemd unit

@@ -12,7 +12,7 @@
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "cli/vpn.h"
-#include "store/identity.h"
+#include "store/config/identity.h"
 
 /* --- block --- */
 

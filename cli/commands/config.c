@@ -9,9 +9,9 @@
 #include "cli/config_edit.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
+#include "store/codec/lines.h"
 #include "store/config/spelling.h"
-#include "store/file.h"
-#include "store/lines.h"
+#include "store/os/file.h"
 
 enum { LINE_SIZE = 1024 };
 

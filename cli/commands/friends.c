@@ -21,7 +21,7 @@
 #include "cli/render/checklist.h"
 #include "cli/render/text.h"
 #include "cli/vpn.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 /* A pasted key line may span several lines, so keep reading until input pauses for this long. */
 enum { PASTE_PAUSE_MS = 300 };

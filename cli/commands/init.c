@@ -24,8 +24,8 @@
 #include "cli/script.h"
 #include "cli/tls_key.h"
 #include "cli/vpn.h"
-#include "store/file.h"
-#include "store/identity.h"
+#include "store/config/identity.h"
+#include "store/os/file.h"
 
 #define DEFAULT_NET "mesh"
 #define UNFINISHED_FILE ".unfinished-init" /* contains the type of VPN to create, if any */

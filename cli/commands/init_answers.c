@@ -10,8 +10,8 @@
 #include "cli/config_edit.h"
 #include "cli/paste.h"
 #include "proto/util/assert.h"
-#include "store/file.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
+#include "store/os/file.h"
 
 enum { SETTINGS_MAX = 32 };
 

@@ -14,7 +14,7 @@
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "cli/vpn.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 /*
  * How long to wait before stopping the VPN, so that friends learn that we are draining. meshd announces this

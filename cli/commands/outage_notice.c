@@ -9,7 +9,7 @@
 #include "cli/cli.h"
 #include "cli/render/age.h"
 #include "proto/jobs.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 static void print_notice(
         enum notice_kind kind, const struct config *config, const char *friend, const char *duration)

@@ -19,9 +19,9 @@
 #include "cli/render/render.h"
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
-#include "store/file.h"
-#include "store/process.h"
-#include "store/quarantine.h"
+#include "store/os/file.h"
+#include "store/os/process.h"
+#include "store/state/quarantine.h"
 
 enum { PIECE_SIZE = 4096, ID_PART_MIN = 4 };
 

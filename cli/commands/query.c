@@ -17,8 +17,8 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
-#include "store/json_file.h"
-#include "store/quarantine.h"
+#include "store/codec/json_file.h"
+#include "store/state/quarantine.h"
 
 enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view)
 {

@@ -14,7 +14,7 @@
 #include "cli/render/text.h"
 #include "cli/script.h"
 #include "proto/types/idn.h"
-#include "store/job_codec.h"
+#include "store/codec/job_codec.h"
 
 /* Adds the domains routed to the former friend `name`. Returns false if there is no such friend. */
 static bool add_former_domains(const struct cli *cli, const char *name, struct domain_list *out)

@@ -8,7 +8,7 @@
 
 #include "cli/render/text.h"
 #include "cli/script.h"
-#include "store/vpn_config.h"
+#include "store/config/vpn_config.h"
 
 const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", NULL};
 

@@ -14,7 +14,7 @@
 #include "cli/script.h"
 #include "proto/types/idn.h"
 #include "proto/util/assert.h"
-#include "store/process.h"
+#include "store/os/process.h"
 
 enum {
 	SCRIPT_BAD_INPUT = 2,  /* exit status of a setup script whose arguments are wrong; see lib.sh */

@@ -20,7 +20,7 @@
 #include "proto/util/alloc.h"
 #include "proto/wire/queued_message.h"
 #include "store/config/config_files.h"
-#include "store/message_log.h"
+#include "store/state/message_log.h"
 
 enum { SHOWN_MAX = 100 }; /* only this many of the newest messages are kept per source */
 

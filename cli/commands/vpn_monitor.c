@@ -21,7 +21,7 @@
 #include "cli/script.h"
 #include "cli/vpn.h"
 #include "proto/util/buffer.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 enum { POLL_INTERVAL_S = 10 };
 

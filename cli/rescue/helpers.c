@@ -11,7 +11,7 @@
 #include "cli/script.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
-#include "store/process.h"
+#include "store/os/process.h"
 
 /* Moves this process into a new network namespace. Returns a descriptor for the old one, or -1 on error. */
 static int enter_new_netns(void)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The two helper processes of `meshctl rescue`: the rescue server (store/rescue.h) and, when running from a
- * backup, the VPN script (scripts/rescue.sh). Each runs in its own session, out of reach of Ctrl-C, and has a
- * socket to meshctl. It cleans up and exits when that socket closes, even if meshctl is killed.
+ * The two helper processes of `meshctl rescue`: the rescue server (store/ipc/rescue.h) and, when running from
+ * a backup, the VPN script (scripts/rescue.sh). Each runs in its own session, out of reach of Ctrl-C, and has
+ * a socket to meshctl. It cleans up and exits when that socket closes, even if meshctl is killed.
  *
  * With a backup, the rescue server and tunnel run in a separate network namespace. This keeps friends away
  * from other local services, bypasses the host's firewall, and lets the kernel clean up when the last process

@@ -15,8 +15,8 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
-#include "store/file.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
+#include "store/os/file.h"
 
 #define INDEX_FILE "rescued"
 

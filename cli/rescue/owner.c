@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 static bool read_id(const char *variable, uint64_t *id)
 {

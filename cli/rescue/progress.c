@@ -5,7 +5,7 @@
 
 #include "proto/util/buffer.h"
 #include "proto/util/sorted.h"
-#include "store/subject.h"
+#include "store/codec/subject.h"
 
 static const char *name_of(const struct progress *progress, const uint8_t relay[KEY_SIZE])
 {

@@ -14,8 +14,8 @@
 #	vpn.sh follow				reads one "PEER HOST..." line per disconnected friend
 #
 # vpn/KIND.sh implements these commands, plus `prepare` and `check_requirements`. It keeps one file per peer
-# in $peers and records each live link's source address in $run/seen (store/vpn_config.h). It must set $lock
-# to a path that only root can open, since anyone who can open it can lock it.
+# in $peers and records each live link's source address in $run/seen (store/config/vpn_config.h). It must set
+# $lock to a path that only root can open, since anyone who can open it can lock it.
 set -eu
 verb=$1
 shift

@@ -8,7 +8,7 @@
 
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 enum {
 	CONNECTIONS_MAX = 64,

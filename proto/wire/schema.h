@@ -6,7 +6,7 @@
  * every operation on a record, which keeps them consistent:
  *   MessagePack, for peers and the state DB   this file
  *   copying, comparing and freeing            record.h
- *   JSON, for workers, scripts and files      store/record_json.h
+ *   JSON, for workers, scripts and files      store/codec/record_json.h
  *
  * MessagePack stores fields in table order, and the reader skips any appended by a later version (SPEC 13.1).
  * JSON stores them by name.

@@ -12,7 +12,7 @@
 #include "proto/types/address.h"
 #include "proto/types/domain.h"
 #include "proto/types/key.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 enum config_file { FILE_CONF, FILE_FRIENDS, FILE_DOMAINS, FILE_BLOCKED, CONFIG_FILE_COUNT };
 

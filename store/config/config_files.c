@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 static enum result read_files(
         const char *directory, char *texts[CONFIG_FILE_COUNT], struct config_error *error)

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "store/config/config_parse.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Identifies the caller, which determines where its `last-valid` directory is. */
 enum config_reader {

@@ -6,9 +6,9 @@
  */
 #pragma once
 
+#include "store/codec/lines.h"
 #include "store/config/config.h"
 #include "store/config/config_error.h"
-#include "store/lines.h"
 
 enum { FIELD_SIZE = 512 }; /* longer than any valid field, so truncated fields stay invalid */
 

@@ -11,7 +11,7 @@
 
 #include "proto/util/buffer.h"
 #include "proto/wire/card.h"
-#include "store/state_db.h"
+#include "store/state/state_db.h"
 
 enum { MEMBERS_PER_RELAY = 19, CARD_SEQ = 1000, MESHD_PORT = 10655, FIRST_PUBLIC_HOST = 100 };
 

@@ -15,8 +15,8 @@
 #include "agent/log.h"
 #include "agent/net/zone_rr.h"
 #include "proto/peer/session.h"
-#include "store/job_codec.h"
-#include "store/lines.h"
+#include "store/codec/job_codec.h"
+#include "store/codec/lines.h"
 #include "tests/fuzz/fuzz.h"
 
 enum {

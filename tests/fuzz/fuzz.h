@@ -14,7 +14,7 @@
  *
  * Not fuzzed, because we don't parse them:
  *   - TLS and certificates (OpenSSL), and the DNSSEC chain of trust (libunbound);
- *   - the LMDB file, which a child process reads (store/state_db.h), although its values are fuzzed;
+ *   - the LMDB file, which a child process reads (store/state/state_db.h), although its values are fuzzed;
  *   - backup archives (tar), although the key and configuration are fuzzed;
  *   - netlink replies, which come from the kernel and have a fixed size.
  * tests/mta/test_mutated_output.py fuzzes the awk and jq programs that parse MTA output.

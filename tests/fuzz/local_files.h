@@ -5,7 +5,7 @@
 #pragma once
 
 #include "proto/util/buffer.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Returns the paths of an instance below $TMPDIR. Its directories exist, and are removed at exit. */
 const struct paths *local_paths(void);

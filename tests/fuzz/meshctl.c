@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "cli/control_client.h"
-#include "store/lines.h"
-#include "store/message_log.h"
+#include "store/codec/lines.h"
+#include "store/state/message_log.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/local_files.h"
 

@@ -15,8 +15,8 @@
 #include "agent/jobs/script_tools.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
-#include "store/job_codec.h"
-#include "store/local_addresses.h"
+#include "store/codec/job_codec.h"
+#include "store/os/local_addresses.h"
 #include "tests/fuzz/fuzz.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/rescue/maildir.h"
-#include "store/rescue.h"
+#include "store/ipc/rescue.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { CHUNK_SIZE = 7, CHUNK_MS = 1000 }; /* small, so that lines are split everywhere */

@@ -38,7 +38,11 @@ LAYERS = (
     "proto/health/warnings",
     "proto/health/alerts",
     "proto/core",  # the files core*.[ch]
-    "store",
+    "store/os",
+    "store/codec",
+    "store/config",
+    "store/ipc",
+    "store/state",
     "agent",
     "cli",
 )
@@ -90,7 +94,7 @@ def layer(file):
     if module(file) == "proto/core":
         return LAYERS.index("proto/core")
     path = Path(file)
-    return LAYERS.index(str(path.parent) if path.parts[0] == "proto" else path.parts[0])
+    return LAYERS.index(path.parts[0] if path.parts[0] in ("agent", "cli") else str(path.parent))
 
 
 def test_includes_point_to_lower_layers(includes):

@@ -9,7 +9,7 @@
 
 #include "agent/log.h"
 #include "proto/util/alloc.h"
-#include "store/job_codec.h"
+#include "store/codec/job_codec.h"
 #include "tests/simulation/addresses.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/dns.h"

@@ -13,7 +13,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/token_bucket.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 /*
  * Each listener accepts 500 connections per second; the rest wait in the listen backlog. This keeps a flood

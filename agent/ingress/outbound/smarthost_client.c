@@ -10,7 +10,7 @@
 #include "agent/ingress/stream.h"
 #include "proto/outbound/bounces.h"
 #include "proto/util/alloc.h"
-#include "store/message_log.h"
+#include "store/state/message_log.h"
 
 enum {
 	/* At the accept rate in smarthost.c, this gives each client a third of a second to log in. */

@@ -7,7 +7,7 @@
 
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/util/alloc.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 struct address_finder {
 	struct ingress *ingress;

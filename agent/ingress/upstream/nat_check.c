@@ -5,8 +5,8 @@
 #include "agent/net/sockaddr.h"
 #include "agent/net/socket_table.h"
 #include "proto/upstream/upstream_addr.h"
-#include "store/file.h"
-#include "store/local_addresses.h"
+#include "store/os/file.h"
+#include "store/os/local_addresses.h"
 
 /* Returns true if a datagram from `client` to this machine arrives with another source address. */
 static bool rewrites_datagram(const struct address *client)

@@ -11,7 +11,7 @@
 #include "agent/net/socket_table.h"
 #include "proto/upstream/open_relay.h"
 #include "proto/util/alloc.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 struct open_relay_check {
 	struct ingress *ingress;

@@ -9,8 +9,8 @@
 #include "agent/ingress/upstream/open_relay_check.h"
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/upstream/open_relay.h"
-#include "store/json_file.h"
-#include "store/vpn_config.h"
+#include "store/codec/json_file.h"
+#include "store/config/vpn_config.h"
 
 /* Root's record of proxies that denied relaying. Allows two probes: one for setup and one for doctor. */
 #define REFUSALS_FILE "meshd-proxy-refusals.json"

@@ -10,7 +10,7 @@
 #include "agent/net/socket_table.h"
 #include "proto/util/clock.h"
 #include "proto/util/steady_state.h"
-#include "store/helo_name.h"
+#include "store/ipc/helo_name.h"
 
 /* Scans can leave rejections in the server's log, so they are infrequent except after a failure. */
 enum { SCAN_RETRY_MS = 5000, SCAN_INTERVAL_MS = 10 * 60000 };

@@ -8,7 +8,7 @@
 #include <sodium.h>
 
 #include "agent/net/sockaddr.h"
-#include "store/file.h"
+#include "store/os/file.h"
 
 enum { PORT_COUNT = TRANSPARENT_PORT_LAST - TRANSPARENT_PORT_FIRST + 1 };
 

@@ -16,7 +16,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
-#include "store/local_addresses.h"
+#include "store/os/local_addresses.h"
 
 enum {
 	ADDRESSES_MAX = 8,

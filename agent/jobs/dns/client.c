@@ -16,8 +16,8 @@
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
-#include "store/file.h"
-#include "store/local_addresses.h"
+#include "store/os/file.h"
+#include "store/os/local_addresses.h"
 
 enum {
 	UDP_TIMEOUT_MS = 2000,

@@ -16,7 +16,7 @@
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/dns/reverse.h"
 #include "agent/jobs/job.h"
-#include "store/helo_name.h"
+#include "store/ipc/helo_name.h"
 
 /* Per lookup (at most nine), so that one lame zone cannot use up the time for the other candidates. */
 enum { LOOKUP_TIMEOUT_MS = 5000 };

@@ -12,7 +12,7 @@
 
 #include "agent/jobs/dns/iterator.h"
 #include "agent/jobs/job.h"
-#include "store/lines.h"
+#include "store/codec/lines.h"
 
 enum {
 	LOOKUP_TIMEOUT_MS = 40000,

@@ -26,9 +26,9 @@
 #include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
 #include "proto/util/clock.h"
-#include "store/helo_name.h"
-#include "store/lines.h"
-#include "store/process.h"
+#include "store/codec/lines.h"
+#include "store/ipc/helo_name.h"
+#include "store/os/process.h"
 
 enum {
 	JOB_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000,

@@ -9,7 +9,7 @@
 #include "proto/outbound/exit_selection.h"
 #include "proto/outbound/outbound_verdict.h"
 #include "proto/util/clock.h"
-#include "store/ingress_relays.h"
+#include "store/ipc/ingress_relays.h"
 
 enum { EXIT_SESSION_MS = 12000 }; /* an exit may delay RCPT by 4 s to test port 25 */
 

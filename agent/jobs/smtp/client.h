@@ -13,7 +13,7 @@
 #include "agent/net/sockaddr.h"
 #include "proto/settings.h"
 #include "proto/wire/smtp_reply.h"
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* RFC 5321 4.5.3.1.5 allows 512 bytes, but replies that quote others are longer. */
 enum { SMTP_LINE_SIZE = 2048 };

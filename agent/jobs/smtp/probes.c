@@ -18,8 +18,8 @@
 #include "agent/net/socket_table.h"
 #include "agent/net/tls.h"
 #include "proto/util/reason.h"
-#include "store/local_addresses.h"
-#include "store/relay_flags.h"
+#include "store/ipc/relay_flags.h"
+#include "store/os/local_addresses.h"
 
 enum {
 	REMOTE_TIMEOUT_MS = 50000,

@@ -11,7 +11,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/sorted.h"
-#include "store/job_codec.h"
+#include "store/codec/job_codec.h"
 #include "tests/tools/bench/pair.h"
 
 enum {

@@ -14,8 +14,8 @@
 #include "agent/net/xfr_server.h"
 #include "proto/core_view.h"
 #include "proto/util/alloc.h"
-#include "store/current_address.h"
-#include "store/state_db.h"
+#include "store/ipc/current_address.h"
+#include "store/state/state_db.h"
 #include "tests/unit/support/loop.h"
 #include "tests/unit/support/scratch.h"
 

@@ -12,8 +12,8 @@
 #include "agent/net/tls.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
-#include "store/local_addresses.h"
-#include "store/state_db.h"
+#include "store/os/local_addresses.h"
+#include "store/state/state_db.h"
 #include "tests/unit/support/scratch.h"
 
 static const struct address public = {ADDRESS_V4_BYTES, {9, 9, 9, 9}};

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "agent/state_restore.h"
-#include "store/state_db.h"
+#include "store/state/state_db.h"
 
 enum { PREFIX_ARGUMENT = 4 }; /* in: meshd --net NET --prefix PREFIX --job state-dump */
 

@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/file.h"
-#include "store/quarantine.h"
-#include "store/state_db.h"
+#include "store/os/file.h"
+#include "store/state/quarantine.h"
+#include "store/state/state_db.h"
 
 #define ID "20240101-000000-0123abcd"
 #define MESSAGE "Subject: kept\n"

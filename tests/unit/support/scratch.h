@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "store/paths.h"
+#include "store/os/paths.h"
 
 /* Creates a prefix with all directories for the network "test" except the relay's queue. */
 struct paths scratch_create(void);

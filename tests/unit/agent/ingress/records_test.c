@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "agent/ingress/records.h"
-#include "store/json_file.h"
-#include "store/message_log.h"
+#include "store/codec/json_file.h"
+#include "store/state/message_log.h"
 #include "tests/unit/support/scratch.h"
 
 enum { DAY_S = 86400 };

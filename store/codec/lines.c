@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/codec/lines.h"
+
+#include <sodium.h>
+
+struct lines lines_of(struct bytes text)
+{
+	const char *start = text.data != NULL ? (const char *)text.data : "";
+
+	return (struct lines){.at = start, .end = start + text.length};
+}
+
+/* Returns a pointer to the first `wanted` character, or `end` if not found. */
+static const char *find(const char *at, const char *end, char wanted)
+{
+	const char *found = memchr(at, wanted, (size_t)(end - at));
+
+	return found != NULL ? found : end;
+}
+
+bool lines_next(struct lines *lines, struct line *out)
+{
+	while (lines->at < lines->end) {
+		const char *start = lines->at, *end = find(start, lines->end, '\n');
+
+		lines->at = end < lines->end ? end + 1 : end;
+		lines->number++;
+		line_split(start, find(start, end, '#'), out);
+		if (out->count > 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_blank(char c)
+{
+	return c == ' ' || c == '\t' || c == '\r';
+}
+
+void line_split(const char *at, const char *end, struct line *out)
+{
+	out->count = 0;
+	while (at < end) {
+		const char *start = at++;
+		bool is_last = out->count == LINE_FIELDS_MAX - 1;
+
+		if (is_blank(*start))
+			continue;
+		while (at < end && (is_last || !is_blank(*at)))
+			at++;
+		out->fields[out->count++] = bytes_of(start, (size_t)(at - start));
+	}
+}
+
+bool field_is(struct bytes field, const char *text)
+{
+	return bytes_equal(field, text_bytes(text));
+}
+
+bool field_number(struct bytes field, uint64_t max, uint64_t *out)
+{
+	uint64_t value = 0;
+
+	if (field.length == 0 || (field.length > 1 && field.data[0] == '0'))
+		return false;
+	for (size_t i = 0; i < field.length; i++) {
+		if (field.data[i] < '0' || field.data[i] > '9')
+			return false;
+		uint64_t digit = (uint64_t)field.data[i] - '0';
+
+		/* Tests 10 * value + digit > max without overflow. */
+		if (digit > max || value > (max - digit) / 10)
+			return false;
+		value = 10 * value + digit;
+	}
+	*out = value;
+	return true;
+}
+
+bool field_hex(struct bytes field, uint8_t *out, size_t size)
+{
+	return field.length == 2 * size &&
+	       sodium_hex2bin(out, size, (const char *)field.data, field.length, NULL, NULL, NULL) == 0;
+}
+
+struct bytes line_take(struct bytes *text)
+{
+	const uint8_t *end = text->length > 0 ? memchr(text->data, '\n', text->length) : NULL;
+	struct bytes line = bytes_of(text->data, end != NULL ? (size_t)(end - text->data) : text->length);
+
+	*text = end != NULL ? bytes_of(end + 1, text->length - line.length - 1) : bytes_of("", 0);
+	return line;
+}

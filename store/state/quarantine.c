@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "store/state/quarantine.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "proto/util/buffer.h"
+#include "store/codec/lines.h"
+#include "store/os/file.h"
+
+#define RECORD_TIME_MAX_S INT64_C(253402300799) /* end of year 9999; prevents overflow in ages */
+
+enum { HEADER_SCANNED_MAX = 65536 };
+
+static bool has_valid_id(const void *record)
+{
+	return quarantine_id_is_valid(((const struct message_record *)record)->id);
+}
+
+static const struct field record_fields[] = {
+        FIELD(FIELD_STRING, struct message_record, id, 0),
+        {.name = "time",
+                .type = FIELD_UINT,
+                .offset = offsetof(struct message_record, time_s),
+                .size = sizeof(int64_t),
+                .max = RECORD_TIME_MAX_S},
+        FREE_TEXT_FIELD(struct message_record, relay),
+        FIELD(FIELD_STRING, struct message_record, relay_key, 0, .is_optional = true),
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct message_record, client, 0),
+        FREE_TEXT_FIELD(struct message_record, sender),
+        FREE_TEXT_FIELD(struct message_record, recipient),
+        FIELD(FIELD_UINT, struct message_record, size, INT64_MAX),
+        FREE_TEXT_FIELD(struct message_record, outcome),
+        FREE_TEXT_FIELD(struct message_record, cause),
+        FREE_TEXT_FIELD(struct message_record, reply),
+};
+const struct schema message_record_schema = {
+        SCHEMA(struct message_record, record_fields), .is_valid = has_valid_id};
+
+static const struct field summary_entry_fields[] = {
+        FIELD(FIELD_STRING, struct summary_entry, id, 0),
+        FREE_TEXT_FIELD(struct summary_entry, sender),
+        FREE_TEXT_FIELD(struct summary_entry, recipient),
+        FREE_TEXT_FIELD(struct summary_entry, subject),
+};
+static const struct schema summary_entry_schema = {SCHEMA(struct summary_entry, summary_entry_fields)};
+
+static const struct field summary_fields[] = {
+        {.type = FIELD_ARRAY,
+                .max = QUARANTINE_SUMMARY_MAX,
+                .element = &summary_entry_schema,
+                .count_offset = offsetof(struct quarantine_summary, count)},
+};
+const struct schema quarantine_summary_schema = {SCHEMA(struct quarantine_summary, summary_fields)};
+
+void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE])
+{
+	time_t time = (time_t)time_s;
+	struct tm utc;
+	size_t length = strftime(id, QUARANTINE_ID_SIZE, "%Y%m%d-%H%M%S-", gmtime_r(&time, &utc));
+
+	snprintf(id + length, QUARANTINE_ID_SIZE - length, "%08x", randombytes_random());
+}
+
+bool quarantine_id_is_valid(const char *text)
+{
+	return strlen(text) == QUARANTINE_ID_SIZE - 1 && strspn(text, "0123456789abcdef-") == strlen(text);
+}
+
+/* Returns the path of a subdirectory or, unless `id` is "", of a file in it. */
+static struct path path_in(const struct paths *paths, const char *directory, const char *id)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof path.text, "%s/quarantine/%s/%s", paths->ingress, directory, id);
+	return path;
+}
+
+static int is_id(const struct dirent *entry)
+{
+	return quarantine_id_is_valid(entry->d_name);
+}
+
+bool quarantine_prepare(const struct paths *paths)
+{
+	static const char *const directories[] = {"", "tmp", "new", "cur", "envelopes"};
+	struct dirent **entries;
+	int count;
+
+	for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
+		if (mkdir(path_in(paths, directories[i], "").text, 0700) != 0 && errno != EEXIST)
+			return false;
+	}
+	count = scandir(path_in(paths, "tmp", "").text, &entries, is_id, NULL);
+	if (count < 0)
+		return false;
+	for (int i = 0; i < count; i++) {
+		quarantine_discard_spool(paths, entries[i]->d_name);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return true;
+}
+
+int quarantine_open_spool(const struct paths *paths, const char *id)
+{
+	return open(path_in(paths, "tmp", id).text, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+void quarantine_discard_spool(const struct paths *paths, const char *id)
+{
+	unlink(path_in(paths, "tmp", id).text);
+}
+
+static bool sync_directory(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_synced = fd >= 0 && fsync(fd) == 0;
+
+	close_if_open(fd);
+	return is_synced;
+}
+
+bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope)
+{
+	struct buffer lines = {.max = SIZE_MAX};
+	bool is_written;
+	char *text;
+
+	for (unsigned i = 0; i < envelope.count; i++) {
+		char *line = record_to_json(&message_record_schema, &envelope.records[i]);
+
+		buffer_append_texts(&lines, line);
+		free(line);
+	}
+	text = buffer_take_text(&lines);
+	is_written =
+	        file_replace_in(path_in(paths, "envelopes", "").text, envelope.records[0].id, text, 0600);
+	free(text); /* free() preserves errno */
+	return is_written;
+}
+
+/* Writes the envelope first: a message left without one after a crash would never be counted or expired. */
+bool quarantine_commit(
+        const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope)
+{
+	const char *id = envelope.records[0].id;
+	int error;
+
+	if (fsync(spool_fd) == 0 && quarantine_write_envelope(paths, envelope) &&
+	        link(path_in(paths, "tmp", spool_id).text, path_in(paths, "new", id).text) == 0 &&
+	        sync_directory(path_in(paths, "new", "").text))
+		return true;
+	error = errno;
+	quarantine_delete(paths, id, EVICT_ALL);
+	errno = error;
+	return false;
+}
+
+/* Appends the record in `line`. Returns false if it is malformed or does not belong to message `id`. */
+static bool add_record(struct quarantine_envelope *envelope, struct bytes line, const char *id)
+{
+	struct message_record *record = array_add(&envelope->records, &envelope->count, sizeof *record);
+	json_t *object = json_loadb((const char *)line.data, line.length, 0, NULL);
+	bool is_valid = record_from_json(&message_record_schema, object, record, NULL);
+
+	json_decref(object);
+	return is_valid && strcmp(record->id, id) == 0;
+}
+
+struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id)
+{
+	char *text = file_read_at(AT_FDCWD, path_in(paths, "envelopes", id).text);
+	struct bytes rest = text_bytes(text != NULL ? text : "");
+	struct quarantine_envelope envelope = {.count = 0};
+	bool is_valid = true;
+
+	while (rest.length > 0 && is_valid)
+		is_valid = add_record(&envelope, line_take(&rest), id);
+	free(text);
+	if (is_valid)
+		return envelope;
+	free(envelope.records);
+	return (struct quarantine_envelope){.count = 0};
+}
+
+bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
+{
+	struct dirent **entries;
+	int count = scandir(path_in(paths, "envelopes", "").text, &entries, is_id, alphasort);
+
+	if (count < 0)
+		return false;
+	for (int i = 0; i < count; i++) {
+		struct quarantine_envelope envelope = quarantine_read_envelope(paths, entries[i]->d_name);
+
+		if (envelope.count > 0)
+			visit(context, envelope,
+			        access(path_in(paths, "new", envelope.records[0].id).text, F_OK) == 0);
+		free(envelope.records);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return true;
+}
+
+int quarantine_open_message(const struct paths *paths, const char *id)
+{
+	return open(path_in(paths, "new", id).text, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
+void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE])
+{
+	uint8_t start[HEADER_SCANNED_MAX];
+	int fd = quarantine_open_message(paths, id);
+	ssize_t length = fd >= 0 ? read(fd, start, sizeof start) : 0;
+
+	close_if_open(fd);
+	subject_extract(bytes_of(start, length > 0 ? (size_t)length : 0), out);
+}
+
+static bool delete_file(const char *path)
+{
+	return unlink(path) == 0 || errno == ENOENT;
+}
+
+bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what)
+{
+	return delete_file(path_in(paths, "new", id).text) &&
+	       (what != EVICT_ALL || delete_file(path_in(paths, "envelopes", id).text));
+}
+
+uint64_t quarantine_stamp(const struct paths *paths)
+{
+	return file_stamp(path_in(paths, "envelopes", "").text);
+}

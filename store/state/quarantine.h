@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Quarantine storage in /var/lib/meshd-ingress/NET/quarantine: a Maildir plus envelope files.
+ *
+ *   tmp/          messages being received
+ *   new/ID        a quarantined message with LF line endings; missing if evicted for space
+ *   envelopes/ID  one JSON line per recipient (struct message_record)
+ *
+ * The ingress user owns the directory, so root must drop to that user first. All calls block and set errno on
+ * failure.
+ */
+#pragma once
+
+#include "proto/ingress/eviction.h"
+#include "proto/smtp/envelope.h"
+#include "proto/util/reason.h"
+#include "store/codec/record_json.h"
+#include "store/codec/subject.h"
+#include "store/os/paths.h"
+
+/* In paths.ingress and readable by meshd: the messages to list in the quarantine notice. */
+#define QUARANTINE_SUMMARY_FILE "quarantine-summary.json"
+
+enum { QUARANTINE_SUMMARY_MAX = 10 };
+
+struct quarantine_summary {
+	struct summary_entry {
+		char id[QUARANTINE_ID_SIZE], sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
+		char subject[SUBJECT_SIZE];
+	} entries[QUARANTINE_SUMMARY_MAX]; /* newest first */
+	unsigned count;
+};
+
+extern const struct schema quarantine_summary_schema;
+
+/* What happened to a message for one recipient. Stored as a line of messages.log, and of envelopes/ID. */
+struct message_record {
+	char id[QUARANTINE_ID_SIZE];
+	int64_t time_s;                                           /* Unix time */
+	char relay[MEMBER_NAME_BYTES], relay_key[KEY_TEXT_BYTES]; /* the key is "" for the local relay */
+	struct address client; /* original client's address; length 0 if unknown */
+	char sender[MAILBOX_SIZE], recipient[MAILBOX_SIZE];
+	uint64_t size;               /* in bytes */
+	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */
+	char reply[REASON_SIZE];     /* the mail server's SMTP reply */
+};
+
+/* Decoded strings may contain control characters. */
+extern const struct schema message_record_schema;
+
+/* The recipients of one quarantined message. All records share the same ID. */
+struct quarantine_envelope {
+	struct message_record *records; /* owned; grown by array_add() */
+	unsigned count;
+};
+
+/* Generates an ID for a message that arrived at `time_s`. */
+void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
+
+/* Returns true if `text` is a well-formed ID and therefore safe as a file name. */
+bool quarantine_id_is_valid(const char *text);
+
+/* Creates the directories and deletes stale files in tmp/. */
+bool quarantine_prepare(const struct paths *paths);
+
+/* Creates tmp/ID. Returns a read-write descriptor, or -1. */
+int quarantine_open_spool(const struct paths *paths, const char *id);
+
+/* Deletes tmp/ID, if it is still there. */
+void quarantine_discard_spool(const struct paths *paths, const char *id);
+
+/*
+ * Links the spooled message into the quarantine under the ID in `envelope`, which must not be empty. On
+ * success, both message and envelope are synced to disk.
+ */
+bool quarantine_commit(
+        const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
+
+/* Replaces a message's envelope, such as after a partial release. `envelope` must not be empty. */
+bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope);
+
+/* Reads an envelope; the caller frees its records. The result is empty if it is missing or malformed. */
+struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id);
+
+/* Calls `visit` for each readable envelope, oldest first. `has_content` is false after eviction. */
+typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envelope, bool has_content);
+bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
+
+/* Returns a descriptor to read the message, or -1. */
+int quarantine_open_message(const struct paths *paths, const char *id);
+
+/* Reads the message's Subject; "" if it has none, or was evicted. */
+void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
+
+/* Deletes the message and, with EVICT_ALL, its envelope. Missing files are ignored. */
+bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what);
+
+/* Returns a value that changes when an envelope is added or deleted. */
+uint64_t quarantine_stamp(const struct paths *paths);

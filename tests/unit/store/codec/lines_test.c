@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "tests/unit/support/unit.h"
+
+#include "proto/util/alloc.h"
+#include "store/codec/lines.h"
+
+static void skips_blank_lines_and_comments_but_counts_them(void **state)
+{
+	struct lines lines = lines_of(text_bytes("# comment\n\r\n\ta  b#c\r\nlast")),
+	             none = lines_of(bytes_of(NULL, 0));
+	struct line line;
+
+	(void)state;
+	assert_true(lines_next(&lines, &line));
+	assert_int_equal(lines.number, 3);
+	assert_int_equal(line.count, 2);
+	assert_true(field_is(line.fields[1], "b"));
+	assert_true(lines_next(&lines, &line));
+	assert_true(field_is(line.fields[0], "last"));
+	assert_false(lines_next(&lines, &line));
+	assert_false(lines_next(&none, &line));
+}
+
+static void the_last_field_takes_the_rest_of_a_long_line(void **state)
+{
+	static const char text[] = "1 2 3 4 5 6 7 8 9 10 11 12 # 14";
+	struct line line;
+
+	(void)state;
+	line_split(text, text + strlen(text), &line);
+	assert_int_equal(line.count, LINE_FIELDS_MAX);
+	assert_true(field_is(line.fields[LINE_FIELDS_MAX - 1], "12 # 14"));
+}
+
+static void number_must_be_plain_decimal_and_in_range(void **state)
+{
+	static const char *const invalid[] = {"", "01", "-1", "+1", "1k", "18446744073709551616"};
+	uint64_t number;
+
+	(void)state;
+	assert_true(field_number(text_bytes("18446744073709551615"), UINT64_MAX, &number));
+	assert_true(number == UINT64_MAX);
+	assert_true(field_number(text_bytes("0"), 0, &number));
+	assert_false(field_number(text_bytes("1"), 0, &number));
+	assert_false(field_number(text_bytes("65536"), 65535, &number));
+	for (size_t i = 0; i < ARRAY_COUNT(invalid); i++)
+		assert_false(field_number(text_bytes(invalid[i]), UINT64_MAX, &number));
+}
+
+static void hex_must_have_exact_length(void **state)
+{
+	uint8_t bytes[2];
+
+	(void)state;
+	assert_true(field_hex(text_bytes("0aFf"), bytes, 2));
+	assert_memory_equal(bytes, "\x0a\xff", 2);
+	assert_false(field_hex(text_bytes("0a"), bytes, 2));
+	assert_false(field_hex(text_bytes("0axx"), bytes, 2));
+}
+
+UNIT_MAIN(T(skips_blank_lines_and_comments_but_counts_them), T(the_last_field_takes_the_rest_of_a_long_line),
+        T(number_must_be_plain_decimal_and_in_range), T(hex_must_have_exact_length))

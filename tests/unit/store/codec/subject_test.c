@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Extracting a displayable Subject from a quarantined message.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+
+#include "store/codec/subject.h"
+
+static const char *subject_of(const char *message)
+{
+	static char subject[SUBJECT_SIZE];
+
+	subject_extract(text_bytes(message), subject);
+	return subject;
+}
+
+static const char *shown(const char *value)
+{
+	char message[4096];
+
+	snprintf(message, sizeof message, "Subject: %s\n", value);
+	return subject_of(message);
+}
+
+static void extracts_and_unfolds_first_subject(void **state)
+{
+	(void)state;
+	assert_string_equal(
+	        subject_of("X-Subject: no\nSUBJECT:  one\n two\n\tthree\nSubject: no\n"), "one two three");
+	assert_string_equal(subject_of("To: a\nSubject:cut"), "cut");
+	assert_string_equal(subject_of("To: a\n\nSubject: in the body\n"), "");
+	assert_string_equal(subject_of("To: a\nSubj"), "");
+	assert_string_equal(subject_of("To: a\n"), "");
+}
+
+static void decodes_words_in_utf_8_and_latin_1(void **state)
+{
+	(void)state;
+	assert_string_equal(shown("=?UTF-8?Q?a=C3=B1o_=3D=zz=?="), "a\xc3\xb1o ==zz=");
+	assert_string_equal(shown("=?utf-8?b?YcOxbw==?="), "a\xc3\xb1o");
+	assert_string_equal(shown("=?ISO-8859-1?q?=F1?=  =?windows-1252?Q?=A1?= x =?koi8-r?Q?a=80=F1?="),
+	        "\xc3\xb1\xc2\xa1 x a?"
+	        "?");
+}
+
+static void leaves_malformed_encoded_word_unchanged(void **state)
+{
+	static const char *const words[] = {
+	        "=?utf-8?B?*?=", "=?utf-8?X?a?=", "=?utf-8?Q?a", "=?utf-8?Q?a b?="};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+		assert_string_equal(shown(words[i]), words[i]);
+}
+
+static void replaces_terminal_and_bidi_control_characters(void **state)
+{
+	static const char *const visible[] = {"a ~", "\xc2\xa0", "\xe0\xa0\x80", "\xed\x9f\xbf",
+	        "\xee\x80\x80", "\xf0\x90\x80\x80", "\xf4\x8f\xbf\xbf", "\xe2\x80\x8a", "\xe2\x80\x90",
+	        "\xe2\x80\xa7", "\xe2\x80\xaf", "\xe2\x81\x9f", "\xe2\x81\xb0"};
+	static const char *const hidden[] = {"\x1b", "\x7f", "\x9b", "\xc2\x9b", "\xc0\xaf", "\xe0\x9f\xbf",
+	        "\xed\xa0\x80", "\xed\xbf\xbf", "\xf4\x90\x80\x80", "\xf9\x80\x80\x80", "\xe2\x82",
+	        "\xd8\x9c", "\xe2\x80\x8b", "\xe2\x80\x8f", "\xe2\x80\xa8", "\xe2\x80\xae", "\xe2\x81\xa0",
+	        "\xe2\x81\xaf"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof visible / sizeof *visible; i++)
+		assert_string_equal(shown(visible[i]), visible[i]);
+	for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++)
+		assert_int_equal(strspn(shown(hidden[i]), "?"), strlen(hidden[i]));
+	assert_string_equal(shown("\xc3z =?utf-8?Q?=0A?="), "?z ?");
+}
+
+static void truncates_long_subject_at_character_boundary(void **state)
+{
+	char value[2000] = "";
+
+	(void)state;
+	memset(value, 'x', sizeof value - 1);
+	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 1);
+	memcpy(value + SUBJECT_SIZE - 2, "\xc3\xb1", 2);
+	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 2);
+}
+
+UNIT_MAIN(T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
+        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
+        T(truncates_long_subject_at_character_boundary))
