@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 
 enum command_group {
 	GROUP_INSPECT,

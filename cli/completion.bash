@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# Bash completion for meshctl. cli/commands/complete.c finds the candidates.
+# Bash completion for meshctl. cli/complete.c finds the candidates.
 _meshctl() {
 	local candidates
 

@@ -1,7 +1,7 @@
 #compdef meshctl
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Zsh completion for meshctl. cli/commands/complete.c finds the candidates.
+# Zsh completion for meshctl. cli/complete.c finds the candidates.
 local candidates
 
 if candidates=$(meshctl complete -- "${(@)words[2,CURRENT]}" 2>/dev/null); then

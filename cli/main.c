@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/autodetect.h"
-#include "cli/backup_age.h"
 #include "cli/command.h"
 #include "cli/commands/init.h"
-#include "cli/net_option.h"
+#include "cli/common/net_option.h"
+#include "cli/host/autodetect.h"
+#include "cli/host/backup_age.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"

@@ -15,10 +15,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/backup_age.h"
-#include "cli/backup_file.h"
-#include "cli/script.h"
-#include "cli/vpn.h"
+#include "cli/host/backup_age.h"
+#include "cli/host/backup_file.h"
+#include "cli/host/script.h"
+#include "cli/host/vpn.h"
 #include "proto/util/alloc.h"
 #include "store/os/file.h"
 #include "store/os/process.h"

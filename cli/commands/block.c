@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "cli/commands/friend_removal.h"
-#include "cli/control_client.h"
+#include "cli/host/control_client.h"
+#include "cli/host/script.h"
+#include "cli/host/vpn.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
-#include "cli/vpn.h"
 #include "store/config/identity.h"
 
 /* --- block --- */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/config_edit.h"
+#include "cli/host/config_edit.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
 #include "store/codec/lines.h"

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 
 /*
  * Waits for fresh lookups and prints the table of records. On a terminal, first asks whether to move each

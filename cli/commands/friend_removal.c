@@ -10,11 +10,11 @@
 #include <time.h>
 
 #include "cli/commands/lifecycle.h"
-#include "cli/control_client.h"
-#include "cli/queue_client.h"
+#include "cli/commands/queue_client.h"
+#include "cli/host/control_client.h"
+#include "cli/host/vpn.h"
 #include "cli/render/mta_sts.h"
 #include "cli/render/text.h"
-#include "cli/vpn.h"
 #include "proto/wire/canary.h"
 
 /* --- Impact of removing a friend --- */

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "cli/config_edit.h"
+#include "cli/host/config_edit.h"
 #include "proto/types/domain_list.h"
 
 /* The routes and queued mail that depend on a friend, according to meshd. */

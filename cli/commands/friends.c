@@ -15,12 +15,12 @@
 #include <unistd.h>
 
 #include "cli/commands/friend_removal.h"
-#include "cli/control_client.h"
-#include "cli/keyline.h"
-#include "cli/paste.h"
+#include "cli/common/keyline.h"
+#include "cli/common/paste.h"
+#include "cli/host/control_client.h"
+#include "cli/host/vpn.h"
 #include "cli/render/checklist.h"
 #include "cli/render/text.h"
-#include "cli/vpn.h"
 #include "store/os/local_addresses.h"
 
 /* A pasted key line may span several lines, so keep reading until input pauses for this long. */

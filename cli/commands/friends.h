@@ -4,8 +4,8 @@
  */
 #pragma once
 
-#include "cli/cli.h"
-#include "cli/keyline.h"
+#include "cli/common/cli.h"
+#include "cli/common/keyline.h"
 
 #define PASTE_BYTES_MAX (4 * KEYLINE_BYTES_MAX) /* a key line, and the chat message around it */
 

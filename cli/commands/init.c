@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/autodetect.h"
 #include "cli/commands/friends.h"
-#include "cli/config_edit.h"
+#include "cli/host/autodetect.h"
+#include "cli/host/config_edit.h"
+#include "cli/host/script.h"
+#include "cli/host/tls_key.h"
+#include "cli/host/vpn.h"
 #include "cli/render/checklist.h"
-#include "cli/script.h"
-#include "cli/tls_key.h"
-#include "cli/vpn.h"
 #include "store/config/identity.h"
 #include "store/os/file.h"
 

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/autodetect.h"
-#include "cli/config_edit.h"
-#include "cli/paste.h"
+#include "cli/common/paste.h"
+#include "cli/host/autodetect.h"
+#include "cli/host/config_edit.h"
 #include "proto/util/assert.h"
 #include "store/codec/lines.h"
 #include "store/os/file.h"

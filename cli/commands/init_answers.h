@@ -5,9 +5,9 @@
  */
 #pragma once
 
-#include "cli/cli.h"
 #include "cli/commands/friends.h"
-#include "cli/vpn.h"
+#include "cli/common/cli.h"
+#include "cli/host/vpn.h"
 
 enum { VALUE_SIZE = 300, SETTING_NAME_SIZE = 32 };
 

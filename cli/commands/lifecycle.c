@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/autodetect.h"
-#include "cli/config_edit.h"
-#include "cli/control_client.h"
+#include "cli/host/autodetect.h"
+#include "cli/host/config_edit.h"
+#include "cli/host/control_client.h"
+#include "cli/host/script.h"
+#include "cli/host/vpn.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
-#include "cli/vpn.h"
 #include "store/os/file.h"
 
 /*

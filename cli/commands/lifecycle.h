@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 #include "proto/types/domain_list.h"
 
 /* Which static (non-pool) MX hosts to check. */

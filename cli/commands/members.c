@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/commands/query.h"
-#include "cli/control_client.h"
+#include "cli/host/control_client.h"
 #include "cli/render/member_text.h"
 
 /*

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 #include "cli/render/age.h"
 #include "proto/jobs.h"
 #include "store/codec/lines.h"

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 #include "cli/render/age.h"
 #include "cli/render/render.h"
 #include "proto/util/alloc.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/control_client.h"
+#include "cli/host/control_client.h"
 #include "cli/render/alert.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 #include "cli/render/render.h"
 
 /* Queries meshd. Returns EXIT_OK with a new reference to the response in `*view`, or prints an error. */

@@ -8,11 +8,11 @@
 
 #include "cli/commands/friend_removal.h"
 #include "cli/commands/query.h"
-#include "cli/config_edit.h"
-#include "cli/control_client.h"
-#include "cli/queue_client.h"
+#include "cli/commands/queue_client.h"
+#include "cli/host/config_edit.h"
+#include "cli/host/control_client.h"
+#include "cli/host/script.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
 #include "proto/types/idn.h"
 #include "store/codec/job_codec.h"
 

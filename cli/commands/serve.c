@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/control_client.h"
+#include "cli/host/control_client.h"
 #include "cli/render/headline.h"
 #include "cli/web/http_server.h"
 #include "cli/web/metrics.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/host/script.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
 #include "store/config/vpn_config.h"
 
 const char *const service_names[] = {"meshd", "ingress", "relay", "vpn", "web", NULL};

@@ -9,9 +9,9 @@
 
 #include "cli/commands/friends.h"
 #include "cli/commands/init.h"
-#include "cli/relay_stamp.h"
+#include "cli/host/relay_stamp.h"
+#include "cli/host/script.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
 #include "proto/types/idn.h"
 #include "proto/util/assert.h"
 #include "store/os/process.h"

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 
 /* Waits about a minute for any friend to connect, and reports it. `name` is NULL if there are several. */
 void status_wait_for_friend(const struct cli *cli, const char *name);

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "cli/commands/query.h"
-#include "cli/queue_client.h"
+#include "cli/commands/queue_client.h"
+#include "cli/common/since.h"
 #include "cli/render/text.h"
-#include "cli/since.h"
 #include "proto/ingress/verdict.h"
 #include "proto/util/alloc.h"
 #include "proto/wire/queued_message.h"

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include "cli/commands/friend_removal.h"
-#include "cli/control_client.h"
-#include "cli/public_address.h"
+#include "cli/host/control_client.h"
+#include "cli/host/public_address.h"
+#include "cli/host/script.h"
+#include "cli/host/vpn.h"
 #include "cli/render/text.h"
-#include "cli/script.h"
-#include "cli/vpn.h"
 #include "proto/util/buffer.h"
 #include "store/os/local_addresses.h"
 

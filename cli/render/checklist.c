@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/dns.h"
 #include "cli/render/finding_text.h"
 #include "cli/render/text.h"

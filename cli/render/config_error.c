@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/net_option.h"
+#include "cli/common/net_option.h"
 #include "cli/render/text.h"
 
 struct rendered_config_error render_config_error(const json_t *object, const char *net)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Message templates for facts, the results of the system checks (cli/facts.h). Every field of a fact is
+ * Message templates for facts, the results of the system checks (cli/host/facts.h). Every field of a fact is
  * available as a placeholder. {steps} is a remedy that the check generated for this machine.
  */
 #include <stddef.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/messages.h"
 
 const struct message_template fact_templates[] = {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/render/failure_text.h"
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/text.h"
 
 static const struct code_text failure_texts[] = {

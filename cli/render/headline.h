@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "cli/output.h"
+#include "cli/common/output.h"
 
 /* Maps a server or domain state to an exit status. An unknown state gives EXIT_FAILED. */
 enum exit_status exit_status_of_state(const char *state);

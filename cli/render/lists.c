@@ -2,7 +2,7 @@
  *
  * List output for `route list`, `queue` and `log`.
  */
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/render.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/outage.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"

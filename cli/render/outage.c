@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/text.h"
 
 struct name_list relay_names(const json_t *relays)

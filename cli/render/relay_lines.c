@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/age.h"
 #include "cli/render/table.h"
 #include "cli/render/text.h"

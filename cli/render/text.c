@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/i18n.h"
-#include "cli/output.h"
+#include "cli/common/i18n.h"
+#include "cli/common/output.h"
 #include "cli/render/age.h"
 #include "proto/util/buffer.h"
 

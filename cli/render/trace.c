@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/render.h"
 #include "cli/render/text.h"
 

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "cli/i18n.h"
-#include "cli/output.h"
+#include "cli/common/i18n.h"
+#include "cli/common/output.h"
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/finding_text.h"

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/script.h"
+#include "cli/host/script.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/os/process.h"

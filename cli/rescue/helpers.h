@@ -12,7 +12,7 @@
 
 #include <sys/types.h>
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 
 /* Exit statuses of rescue.sh. With any other status, the script has printed an error. */
 enum vpn_end { VPN_END_CLOSED = 0, VPN_END_LINK_LOST = 10, VPN_END_NO_LINK = 11 };

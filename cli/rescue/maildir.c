@@ -11,7 +11,7 @@
 
 #include <sodium.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"

@@ -11,7 +11,7 @@
 
 #include <time.h>
 
-#include "cli/output.h"
+#include "cli/common/output.h"
 #include "proto/ingress/rescue_server.h"
 
 struct maildir {

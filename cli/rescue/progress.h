@@ -6,7 +6,7 @@
 
 #include <time.h>
 
-#include "cli/cli.h"
+#include "cli/common/cli.h"
 #include "proto/ingress/rescue_server.h"
 
 /* Why a successful run ended. */

@@ -2,8 +2,8 @@
 # shellcheck shell=sh
 #
 # doctor.sh quick|all <STATUS: prints a JSON array of facts about this machine that meshd cannot
-# see. Changes nothing. STATUS is meshd's reply to `status`, or "null" if meshd is not responding. cli/facts.c
-# runs this script, and proto/health/findings.def defines the facts.
+# see. Changes nothing. STATUS is meshd's reply to `status`, or "null" if meshd is not responding.
+# cli/host/facts.c runs this script, and proto/health/findings.def defines the facts.
 #
 # Each file in doctor.d/ is one check. Checks run in name order, so that causes come before their effects.
 # Each is sourced in a subshell and defines:

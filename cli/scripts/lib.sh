@@ -61,12 +61,12 @@ translate() (
 	case $language in
 	en* | C | C.* | POSIX) ;;
 	*)
-		# For the leading slash in the locale name, see cli/i18n.c.
+		# For the leading slash in the locale name, see cli/common/i18n.c.
 		translated=$(env LC_ALL=/C.UTF-8 LANGUAGE="$language" TEXTDOMAINDIR="${MESHD_LOCALEDIR:-}" \
 			gettext --domain=meshd -- "$format" 2>/dev/null) && format=$translated
 		;;
 	esac
-	# Add --net to every command that is not marked {remote}; see cli/net_option.h.
+	# Add --net to every command that is not marked {remote}; see cli/common/net_option.h.
 	case $format in
 	*meshctl*)
 		format=$(printf '%s.' "$format" | sed "s/{remote}meshctl/{remote}/g

@@ -8,7 +8,7 @@
 
 . cli/paths.sh.in
 
-# --- Set by meshctl (cli/script.c). Lists are separated by spaces. ---
+# --- Set by meshctl (cli/host/script.c). Lists are separated by spaces. ---
 
 export MESHD_LANGUAGE   # the language for messages
 export MESHD_LOCALEDIR  # the directory of the message catalogs

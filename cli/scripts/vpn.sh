@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh disable=SC2030,SC2031 # destroy_previous_vpn changes $vpn only for itself
 #
-# The managed VPN (see cli/vpn.h). PEER is a friend's VPN address. Each HOST is a public name or address for
-# that friend; empty ones are ignored.
+# The managed VPN (see cli/host/vpn.h). PEER is a friend's VPN address. Each HOST is a public name or address
+# for that friend; empty ones are ignored.
 #	vpn.sh check tinc|wireguard		fails if this machine cannot run the VPN; changes nothing
 #	vpn.sh create tinc|wireguard yes|no	"yes" installs missing packages
 #	vpn.sh destroy				fails if there are peers

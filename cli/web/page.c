@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "cli/i18n.h"
-#include "cli/net_option.h"
+#include "cli/common/i18n.h"
+#include "cli/common/net_option.h"
 #include "cli/render/age.h"
 #include "cli/render/checklist.h"
 #include "cli/render/failure_text.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The status page: a self-contained HTML document without scripts, in the selected language (cli/i18n.h). It
- * only renders the states and findings that meshd reports.
+ * The status page: a self-contained HTML document without scripts, in the selected language
+ * (cli/common/i18n.h). It only renders the states and findings that meshd reports.
  *
  * Each tab has its own URL, because the automatic refresh would close a <details> element.
  */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/dns.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/text.h"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/messages.h"
 #include "cli/render/text.h"

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/member_text.h"
 #include "cli/web/html.h"
 #include "proto/util/alloc.h"

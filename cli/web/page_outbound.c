@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/web/page_outbound.h"
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/outbound.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/i18n.h"
+#include "cli/common/i18n.h"
 #include "cli/render/age.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/text.h"

@@ -5,7 +5,7 @@
  *
  *     diagnosis   explains why a stage of a local domain's mail path fails (path_check.h)
  *     warning     any other problem that meshd finds (warnings.h)
- *     fact        a problem that only root can detect (cli/facts.h)
+ *     fact        a problem that only root can detect (cli/host/facts.h)
  *
  * No I/O, clock or global state.
  */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The {remote} marker, which keeps --net out of commands meant for another machine (cli/net_option.h)."""
+"""The {remote} marker keeps --net out of commands meant for another machine (cli/common/net_option.h)."""
 
 import re
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "agent/net/zone_rr.h"
-#include "cli/paste.h"
-#include "cli/since.h"
+#include "cli/common/paste.h"
+#include "cli/common/since.h"
 #include "proto/util/reason.h"
 #include "proto/wire/record.h"
 #include "store/codec/job_codec.h"

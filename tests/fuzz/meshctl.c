@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/control_client.h"
+#include "cli/host/control_client.h"
 #include "store/codec/lines.h"
 #include "store/state/message_log.h"
 #include "tests/fuzz/fuzz.h"

@@ -44,7 +44,13 @@ LAYERS = (
     "store/ipc",
     "store/state",
     "agent",
-    "cli",
+    "cli/common",
+    "cli/render",
+    "cli/web",
+    "cli/host",
+    "cli/rescue",
+    "cli/commands",
+    "cli",  # main, the command table, help
 )
 
 NOTICE_SENDER = "agent/jobs/smtp/alert_mail.c"  # calls meshctl for the text, since all prose is in cli/
@@ -94,7 +100,7 @@ def layer(file):
     if module(file) == "proto/core":
         return LAYERS.index("proto/core")
     path = Path(file)
-    return LAYERS.index(path.parts[0] if path.parts[0] in ("agent", "cli") else str(path.parent))
+    return LAYERS.index("agent" if path.parts[0] == "agent" else str(path.parent))
 
 
 def test_includes_point_to_lower_layers(includes):

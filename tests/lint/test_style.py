@@ -59,7 +59,9 @@ def test_declared_script_variables_are_really_set():
         set(" ".join(re.findall(r"^export ([\w ]+)", section, re.M)).split())
         for section in sandbox.read(SOURCE / "cli/scripts/variables.sh").split("\n# --- ")
     )
-    assert from_meshctl == set(re.findall(r'define\w*\(out, "(\w+)"', sandbox.read(SOURCE / "cli/script.c")))
+    assert from_meshctl == set(
+        re.findall(r'define\w*\(out, "(\w+)"', sandbox.read(SOURCE / "cli/host/script.c"))
+    )
     scripts = "".join(map(sandbox.read, SOURCE.glob("cli/scripts/**/*.sh")))
     assert from_scripts <= set(re.findall(r"(\w+)=", scripts))
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "tests/unit/support/unit.h"
 
-#undef fail /* cli/output.h has a function of that name */
+#undef fail /* cli/common/output.h has a function of that name */
 #include "cli/rescue/maildir.h"
 
 enum { NOON_S = 1798632000, UNKNOWN = 7 }; /* 30 December 2026, 12:00 UTC */
