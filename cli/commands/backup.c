@@ -370,9 +370,7 @@ static void print_contents(const struct backup_file *backup)
 	for (unsigned i = 0; i < settings->friend_count; i++) {
 		const struct friend *friend = &settings->friends[i];
 
-		if (settings_blocked(settings, friend->key) != NULL)
-			print(_("  %s (blocked)\n"), friend->name);
-		else if (friend->is_allowed)
+		if (friend->is_allowed)
 			print(_("  %s (may carry your mail)\n"), friend->name);
 		else
 			print("  %s\n", friend->name);
