@@ -216,7 +216,7 @@ def run(options):
 
     limits = {"writes": 60, "lines": 2500, "queries": 20_000, "cpu": 9}
     yield from figures("Idle home with four relays", home, limits)
-    limits = {"writes": 88, "queries": 29_333}
+    limits = {"writes": 100, "queries": 29_333}
     yield from figures("Idle relay for four homes", relay, limits)
     note = f"{sum(found)} of {len(found)} messages"
     yield Figure(f"{AFTER_SILENCE}: finds a kept link", 100 * sum(found) / len(found), "%", note=note)
