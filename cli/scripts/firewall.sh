@@ -104,10 +104,11 @@ is_blocked() {
 	[ -n "$firewall_fix" ]
 }
 
-# is_blocked_on_vpn PROTOCOL PORT: like is_blocked, for a friend's connection through $vpn_device.
+# is_blocked_on_vpn PROTOCOL PORT: like is_blocked, for any friend's connection through $vpn_device.
 is_blocked_on_vpn() {
-	client=$friend_addresses$vpn_address
-	is_blocked "$1" "$2" "$vpn_address" "${client%% *}" "${vpn_device:-$vpn_interface}"
+	for client in ${friend_addresses:-$vpn_address}; do
+		is_blocked "$1" "$2" "$vpn_address" "$client" "${vpn_device:-$vpn_interface}" && return
+	done
 }
 
 # --- NAT rules that forward a port elsewhere, such as into a tunnel ---
