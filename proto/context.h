@@ -85,12 +85,3 @@ bool context_effect_next(struct context *ctx, struct effect *out);
 
 /* Returns `ms` plus up to 25% of random jitter, so that periodic work does not synchronize. */
 int64_t context_jitter(struct context *ctx, int64_t ms);
-
-/* Returns true and clears `*pending_id` if it equals `id`. A `*pending_id` of 0 never matches. */
-static inline bool match_pending_id(uint64_t *pending_id, uint64_t id)
-{
-	if (*pending_id == 0 || *pending_id != id)
-		return false;
-	*pending_id = 0;
-	return true;
-}

@@ -253,8 +253,9 @@ void zone_publisher_on_result(
 		struct pool_zone *zone = &publisher->zones[i];
 		const char *pool = ctx->settings->pools[i].text;
 
-		if (!match_pending_id(&zone->pending_id, id))
+		if (zone->pending_id == 0 || zone->pending_id != id)
 			continue;
+		zone->pending_id = 0;
 		sanitize_text(is_ok ? bytes_of(NULL, 0) : reason, publisher->reason.text);
 		if (is_ok) {
 			memcpy(zone->served_hash, zone->pending_hash, HASH_SIZE);
