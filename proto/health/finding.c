@@ -42,6 +42,7 @@ const char *const finding_variant_names[FINDING_VARIANTS] = {
         [VARIANT_PORT_BLOCKED] = "port_blocked",
         [VARIANT_AT_LIMIT] = "at_limit",
         [VARIANT_PROBE] = "probe",
+        [VARIANT_ADVISORY] = "advisory",
 };
 
 const struct finding_type *finding_type(enum finding_code code)

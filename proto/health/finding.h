@@ -89,6 +89,7 @@ enum finding_variant {
 	VARIANT_PORT_BLOCKED,     /* the exit's outgoing port 25 is blocked */
 	VARIANT_AT_LIMIT,         /* the exit's daily limit is used up */
 	VARIANT_PROBE,            /* the exit failed our probe */
+	VARIANT_ADVISORY,         /* doctor's exit status would not change even if this check failed */
 	FINDING_VARIANTS
 };
 

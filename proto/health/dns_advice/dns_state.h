@@ -17,7 +17,10 @@ enum dns_state {
 	DNS_STATES
 };
 
-/* The notes that code branches on. Any other note only selects a text in cli/render/dns.c. */
+/*
+ * The notes that C code branches on. cli/scripts/ also looks for "own_server" and "spf_cached" in the JSON.
+ * Any other note only selects a text in cli/render/dns.c.
+ */
 enum dns_note { NOTE_ALL_DS, NOTE_ASK, NOTE_MTA_STS, NOTE_MX_REPLACED, NOTE_TESTING, NOTE_TLSA_VALUE };
 
 /* Returns the keyword that stands for `note` in records and in JSON. */
