@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Blocking socket calls with deadlines, for the DNS and SMTP clients in worker processes. Never call them
+ * Blocking socket calls with deadlines, for the worker processes of meshd and the milter. Never call them
  * from the daemon's event loop.
  *
  * Deadlines use the blocking_now_ms() clock and cover the whole call, so a server cannot stall us by

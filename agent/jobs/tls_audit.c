@@ -303,7 +303,7 @@ static bool is_our_name_for_relay(struct dns_client client, const struct tls_hos
 	return !may_be_alias && addresses_contain(server.addresses, server.address_count, &host->relay);
 }
 
-/* Looks for a name of ours that points to `relay` and for which it has a CA's certificate. */
+/* Looks for one of our names that points to `relay` and is covered by its CA-signed certificate. */
 static void test_relay(const struct audit *audit, const struct tls_relay *relay, struct tls_host *found)
 {
 	bool is_in_pool = relay->host[0] != '\0';

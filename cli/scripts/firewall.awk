@@ -116,7 +116,7 @@ function contains(list, value,    count, items, entry, i) {
 }
 
 # Rewrites a rule so that each operand is one word: "{ 25 : 10.0.0.2 . 26, 80 : goto a }" becomes
-# "25=10.0.0.2~26,80=goto~a". Also moves iptables' "!" behind the option, as in nftables, and drops masks.
+# "25=10.0.0.2~26,80=goto~a". Also moves iptables' "!" after the option, as in nftables, and drops masks.
 function normalize(text,    before, after, inside) {
 	gsub(/ [-a-z]*(comment|prefix) "([^"\\]|\\.)*"| --comment [^" ]+|^ -A [^ ]+/, "", text)
 	gsub(/ counter packets [0-9]+ bytes [0-9]+| --connlimit-[sd]addr|"/, "", text)

@@ -67,7 +67,7 @@ void message_put_date(struct buffer *w, time_t date)
 	char text[sizeof "Mon, 01 Jan 2000 00:00:00 +0000"] = "";
 	struct tm utc;
 
-	/* meshd stays in the C locale, so the names of day and month are English (RFC 5322 3.3). */
+	/* meshd stays in the C locale, so day and month names are in English (RFC 5322 3.3). */
 	if (gmtime_r(&date, &utc) != NULL)
 		strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S +0000", &utc);
 	buffer_append_texts(w, "Date: ", text, "\r\n");
