@@ -20,7 +20,7 @@ SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "
 _SUMMARIES = {
     "README.md": (
         "With a 50 ms round trip from the relay, a message reaches the mailbox in {ours} ms, compared with "
-        "{reusing} ms through Postfix with TLS reuse, at {cost} times its CPU cost "
+        "{reusing} ms through Postfix with TLS reuse, but takes {cost} times the CPU time "
         "([details](doc/reference/performance.md)).",
         ",.",
     ),
