@@ -14,7 +14,7 @@ from tests.support.community import SECONDS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK
 
-pytestmark = [pytest.mark.sandbox(seconds=110), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 LUZ = "luz.example"
 RELAYS = ("ana", "paz", "eva")
@@ -88,6 +88,17 @@ def test_relay_cannot_capture_mail_with_its_own_certificate(community):
     screens = follow_advice(community)
     assert count_by_relay(community, MESSAGES)["eva"] < MESSAGES
     assert "eva.example" not in "".join(screens)
+
+
+def test_relay_cannot_pass_as_ours_by_announcing_our_address(community):
+    """luz takes eva's address, which looks the same to luz as the reverse but keeps eva's relay working."""
+    luz, path = community["luz"], f"/etc/meshd/{NET}/meshd.conf"
+    original = luz.read(path)
+    luz.sh(f"meshctl config set public_address {community['eva'].public}")
+    screens = luz.sh("meshctl doctor; meshctl dns", check=False)
+    luz.write(path, original)
+    luz.sh(f"systemctl reload meshd@{NET}")
+    assert "MTA-STS" in screens and "eva.example" not in screens
 
 
 def test_name_from_the_owner_is_proposed_with_a_warning(community):
