@@ -730,6 +730,16 @@ static void a_relay_is_not_advised_to_add_a_friends_domain(void **state)
 	assert_warnings(EVA, "");
 }
 
+static void a_friends_claim_cannot_hide_a_domain_with_our_mx_name(void **state)
+{
+	char host[DOMAIN_LENGTH_MAX + 1];
+
+	(void)state;
+	snprintf(host, sizeof host, "%s.luz.test", key16_text(cluster.nodes[EVA].person.key).text);
+	defer_at_eva("luz.test", 10, host);
+	assert_warnings(EVA, "domain_unclaimed/reported eva luz.test");
+}
+
 /* SPEC 6.2 */
 static void a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not(void **state)
 {
@@ -802,4 +812,5 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(a_forgotten_domain_with_the_old_mx_name_alerts_at_its_home),
         CLUSTER_TEST(an_mx_host_is_not_a_forgotten_domain),
         CLUSTER_TEST(a_relay_is_not_advised_to_add_a_friends_domain),
+        CLUSTER_TEST(a_friends_claim_cannot_hide_a_domain_with_our_mx_name),
         CLUSTER_TEST(a_removed_domain_is_ignored_but_one_lost_in_a_restore_is_not))
