@@ -87,7 +87,8 @@ class Lab(Community):
         self.wait_until_idle()
         expected = self.attempts() + self.queued()
         self.skip(seconds)
-        self.vps.sh(f"postkick -c {RELAY_CONFIG} public qmgr D")
+        # qmgr may read the request and hang up before postkick has written its final null byte.
+        self.vps.sh(f"trap '' PIPE; postkick -c {RELAY_CONFIG} public qmgr D")
         wait_until("the relay has retried all mail", lambda: self.attempts() >= expected, SECONDS)
         self.wait_until_idle()
         self.check("vps")
