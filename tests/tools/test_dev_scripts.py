@@ -2,6 +2,7 @@
 """What all scripts in dev/ have in common."""
 
 import os
+import re
 import shutil
 import sys
 
@@ -9,6 +10,7 @@ import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
+from tests.tools.bench import mail, relay
 
 SCRIPTS = sorted(
     path.name for path in (SOURCE / "dev").iterdir() if path.is_file() and os.access(path, os.X_OK)
@@ -28,6 +30,11 @@ def test_help_works_on_a_bare_machine(name, tmp_path):
         command = [shutil.copy(script, tmp_path / "dev")]
     output = sandbox.run(*command, "--help", env={"PATH": tmp_path}, cwd=tmp_path).stdout
     assert "dev/" in output and "not found" not in output, output
+
+
+def test_the_benchmarks_help_lists_every_row():
+    listed = sandbox.run(SOURCE / "dev/bench", "--help").stdout.partition("ROW is")[2]
+    assert set(re.findall(r"\w+", listed)) - {"or"} == {*relay.ROWS, *mail.ROWS}
 
 
 @pytest.mark.namespaces(seconds=1)
