@@ -130,7 +130,10 @@ def test_setup_never_removes_another_mta(community):
     without_postfix = re.sub(r"^Package: postfix(-lmdb)?\n.*?\n\n", "", status, flags=re.M | re.S)
     exim = "Package: exim4-daemon-light\nStatus: install ok installed\nVersion: 4\nArchitecture: all\n"
     paz.write("/var/lib/dpkg/status", f"{without_postfix}{exim}Provides: mail-transport-agent\n")
-    assert "would remove exim4-daemon-light" in run_expecting_failure(paz, SETUP)
+    error = run_expecting_failure(paz, SETUP)
+    assert "would remove exim4-daemon-light" in error and error.endswith("  meshctl setup home\n")
+    before_init = f"mount -t tmpfs none /etc/meshd && {SETUP} --public-address 8.8.8.8"
+    assert run_expecting_failure(paz, f"unshare --mount sh -c '{before_init}'").endswith("  meshctl init\n")
     for kind in ("internet", "local"):
         paz.write("/etc/exim4/update-exim4.conf.conf", f"dc_eximconfig_configtype='{kind}'\n")
         assert ("apt purge 'exim4*'" in run_expecting_failure(paz, SETUP)) == (kind == "local")

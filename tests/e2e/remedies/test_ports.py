@@ -116,6 +116,9 @@ def test_setup_avoids_port_in_use(community):
     ana = community["ana"]
     with other_program(ana, "0.0.0.0", 27):
         assert "needs port 27" in ana.sh("meshctl setup relay --yes", check=False)
+    with other_program(ana, "0.0.0.0", 2587):
+        assert "Move that service" in ana.sh("! meshctl setup exit --dry-run")
+    assert "outbound_limit 200" in ana.sh("! meshctl setup exit --dry-run")
     with other_program(ana, "0.0.0.0", 26):
         community.setup_relay("ana")
     assert ana.sh("meshctl config get home").split() == ["localhost", "28"]
