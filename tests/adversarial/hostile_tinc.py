@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from tests.support.community import SECONDS
 from tests.support.world import NET
 
-ID, METAKEY, CHALLENGE, CHAL_REPLY, ACK, PING, PONG, ADD_EDGE, DEL_EDGE = 0, 1, 2, 3, 4, 8, 9, 12, 13
+ID, METAKEY, CHALLENGE, CHAL_REPLY, ACK = range(5)
+PING, PONG, ADD_EDGE, DEL_EDGE, PACKET = 8, 9, 12, 13, 17
 AES_256_CFB, SHA_256 = 429, 672  # OpenSSL's numbers
 PORT, KEY_BYTES = 655, 256
 
@@ -74,10 +75,19 @@ class Link:
 
     def _receive(self, request):
         """Returns the last word of the next line that is this kind of request."""
-        line = b""
-        while not line.endswith(b"\n"):
-            byte = self._socket.recv(1)
-            assert byte, "the victim closed the connection"
-            line += self._decrypt(byte)
-        words = line.split()
-        return words[-1].decode() if words[:1] == [b"%d" % request] else self._receive(request)
+        while True:
+            words = self._read_line().split()
+            kind = int(words[0])
+            if kind == request:
+                return words[-1]
+            if kind == PACKET:  # followed by this many raw bytes, with no newline
+                for _ in range(int(words[1])):
+                    self._read_byte()
+
+    def _read_line(self):
+        return b"".join(iter(self._read_byte, b"\n")).decode()
+
+    def _read_byte(self):
+        byte = self._socket.recv(1)
+        assert byte, "the victim closed the connection"
+        return self._decrypt(byte)

@@ -115,6 +115,8 @@ def files_during_attack(community):
             link.delete_edge(node_name(community[name]), node_name(luz))
         link.invent_neighbor("invented", luz)
         link.flush()
+        assert not pings(luz, eva.vpn)  # luz's traffic for eva now arrives between tinc's requests
+        link.flush()
         files = luz.sh(f"ls /run/meshd-vpn/{NET}/seen").split()
     eva.sh(f"systemctl start tinc@{NET}")
     return files
