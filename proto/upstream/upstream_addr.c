@@ -42,6 +42,13 @@ bool upstream_addr_is_usable(const struct upstream_addr *addr, bool allows_proxy
 	return addr->state == UPSTREAM_ADDR_DIRECT || (addr->state == UPSTREAM_ADDR_PROXY && allows_proxy);
 }
 
+bool upstream_may_be_proxied(const struct upstream_addr addrs[UPSTREAM_FAMILIES], bool uses_proxy_protocol)
+{
+	return uses_proxy_protocol || addrs[UPSTREAM_IPV4].is_forwarded ||
+	       addrs[UPSTREAM_IPV4].state == UPSTREAM_ADDR_PROXY ||
+	       addrs[UPSTREAM_IPV6].state == UPSTREAM_ADDR_PROXY;
+}
+
 bool upstream_addr_is_unreachable(const struct upstream_addr *addr)
 {
 	return addr->state <= UPSTREAM_ADDR_TIMEOUT;

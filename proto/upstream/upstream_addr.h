@@ -68,6 +68,13 @@ struct address upstream_probe_source(enum upstream_family family, uint32_t rando
 /* Returns true if mail can be delivered to `addr`. `allows_proxy` is the `home` setting's `hidden` option. */
 bool upstream_addr_is_usable(const struct upstream_addr *addr, bool allows_proxy);
 
+/*
+ * Returns true if the socket on the server's port may belong to a port proxy, which keeps listening when the
+ * server stops and can make it an open relay. A server behind DNAT has no socket of its own on the host, and
+ * with the PROXY protocol we don't look for proxies.
+ */
+bool upstream_may_be_proxied(const struct upstream_addr addrs[UPSTREAM_FAMILIES], bool uses_proxy_protocol);
+
 /* Returns true if the last search found no address that returned a greeting. */
 bool upstream_addr_is_unreachable(const struct upstream_addr *addr);
 

@@ -246,6 +246,17 @@ def test_open_relay_behind_a_proxy_is_found(home, start, container):
     home.wait_for(open_relay=None)
 
 
+def test_probes_find_a_stopped_container_whose_proxy_still_listens(home, start, container, build):
+    """As with mailcow on IPv4: mail goes through DNAT, and the only socket on the host is docker-proxy's."""
+    start(Proxy, "::ffff:0.0.0.0")
+    use(home)
+    clock = rig.Clock(home, build)
+    home.wait_for(server="ok", visibility="visible")
+    container.stop()
+    clock.skip(minutes=5)
+    home.wait_for(server="down")
+
+
 def test_limits_open_relay_tests_to_avoid_ban(home, start, container):
     start(Proxy, "::")
     use(home)

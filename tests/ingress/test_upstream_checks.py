@@ -99,3 +99,27 @@ def test_rejected_domains_do_not_mark_server_as_failed(home, server):
     probe_again(home)
     assert rejected_domains() == ["art.test", "shop.test"] and evidence()["server"] == "ok"
     assert home.connect().command("NOOP").startswith("250")
+
+
+def test_healthy_server_is_left_alone_until_mail_fails_or_it_stops(home, server, build):
+    clock = rig.Clock(home, build)
+    server.dialogues.clear()
+    clock.skip(minutes=45)
+    assert home.connect().send(live=True).startswith("250")
+    assert home.connect().command("NOOP").startswith("250")
+    clock.skip(minutes=6)
+    clock.skip(minutes=2)
+    assert [seen.client for seen in server.dialogues] == [rig.CLIENT]
+
+    # Only the domain scan can tell this from an unknown user.
+    server.replies, server.replies_to = {"RCPT": "550 5.1.1 No"}, {rig.LOOPBACK: {"RCPT": "250 Ok"}}
+    assert home.connect().send(live=True).startswith("550")
+    clock.wait_for_probes()
+    assert home.connect().send(live=True).startswith("451")
+
+    server.replies = {}
+    for _ in ("recovery", "steady state"):
+        clock.skip(minutes=61)
+        clock.wait_for_probes()
+    server.stop()
+    home.wait_for(server="down")

@@ -11,6 +11,9 @@
 /* Call once a second. Returns true if a probe round was due. Rounds are skipped without a local domain. */
 bool server_monitor_tick(struct ingress *ingress);
 
+/* Call when the server does not accept a real recipient or message. Makes probes more frequent. */
+void server_monitor_on_failed_mail(struct ingress *ingress);
+
 /* Schedules a probe round with a domain scan and switches to the short probe interval. */
 void server_monitor_refresh(struct ingress *ingress);
 

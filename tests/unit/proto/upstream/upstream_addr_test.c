@@ -214,10 +214,26 @@ static void probe_sources_are_in_documentation_ranges(void **state)
 	assert_address(upstream_probe_source(UPSTREAM_IPV6, 0x07070707), "2001:db8:707:707::1");
 }
 
+static void only_a_server_on_the_host_itself_is_known_to_have_no_proxy(void **state)
+{
+	const struct upstream_addr direct = {.state = UPSTREAM_ADDR_DIRECT},
+	                           container = {.state = UPSTREAM_ADDR_DIRECT, .is_forwarded = true},
+	                           proxy = {.state = UPSTREAM_ADDR_PROXY},
+	                           none = {.state = UPSTREAM_ADDR_REFUSED};
+
+	(void)state;
+	assert_false(upstream_may_be_proxied((struct upstream_addr[]){direct, none}, false));
+	assert_true(upstream_may_be_proxied((struct upstream_addr[]){direct, none}, true));
+	assert_true(upstream_may_be_proxied((struct upstream_addr[]){direct, proxy}, false));
+	assert_true(upstream_may_be_proxied((struct upstream_addr[]){proxy, none}, false));
+	assert_true(upstream_may_be_proxied((struct upstream_addr[]){container, none}, false));
+}
+
 #define CASE(test) cmocka_unit_test_setup(test, setup)
 UNIT_MAIN(CASE(each_address_is_tried_once_and_loopback_last),
         CASE(keeps_first_working_address_through_outage), CASE(port_proxy_is_unusable_unless_allowed),
         CASE(local_route_uses_proxy_only_if_it_reaches_same_container), CASE(search_without_greeting_fails),
         CASE(learns_from_real_clients_but_ignores_bans),
         CASE(falls_back_to_real_client_if_probe_sources_are_dropped),
-        CASE(configured_address_is_the_only_candidate), CASE(probe_sources_are_in_documentation_ranges))
+        CASE(configured_address_is_the_only_candidate), CASE(probe_sources_are_in_documentation_ranges),
+        CASE(only_a_server_on_the_host_itself_is_known_to_have_no_proxy))

@@ -305,6 +305,20 @@ static void a_check_waits_for_a_new_probe_of_the_server(void **state)
 	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
 }
 
+static void an_hourly_probe_is_enough_to_stay_verified(void **state)
+{
+	struct node_view view;
+	unsigned warnings = cluster_view(LUZ).warning_count;
+
+	(void)state;
+	luz->probe_age_s = 3700;
+	cluster_wait(3700);
+	view = cluster_view(LUZ);
+	assert_int_equal(view.domains[0].state, EVIDENCE_VERIFIED);
+	assert_int_equal(view.domains[0].stages[STAGE_MTA].state, EVIDENCE_VERIFIED);
+	assert_int_equal(view.warning_count, warnings);
+}
+
 static void set_primary_mx(enum mx_host_status status)
 {
 	cluster.world.mx[0] = (struct mx_record){5, "mail.luz.test"};
@@ -479,6 +493,7 @@ UNIT_MAIN(CLUSTER_TEST(warns_only_if_several_senders_retry_in_vain_for_hours),
         CLUSTER_TEST(streak_outlasts_postfix_retry_interval), CLUSTER_TEST(a_full_mailbox_is_only_a_warning),
         CLUSTER_TEST(untested_check_is_reported_but_does_not_mask_failure),
         CLUSTER_TEST(reports_mail_stuck_at_local_relay),
+        CLUSTER_TEST(an_hourly_probe_is_enough_to_stay_verified),
         CLUSTER_TEST(a_check_waits_for_a_new_probe_of_the_server),
         CLUSTER_TEST(ignores_retries_at_a_backup_mx_unless_the_primary_is_down),
         CLUSTER_TEST(server_errors_for_unrelated_senders_alert_until_mail_is_accepted),
