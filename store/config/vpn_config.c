@@ -89,14 +89,28 @@ struct vpn_key vpn_config_read_key(const struct paths *paths, const struct addre
 	return key;
 }
 
-bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address)
+/* Returns the directory with one file per peer. Its parent has the firewall rules. */
+static struct path peers_path(const struct paths *paths)
 {
 	struct path peers = tinc_path(paths, "hosts");
 
 	if (vpn_config_kind(paths) == VPN_WIREGUARD)
 		snprintf(peers.text, sizeof peers.text, "%s/etc/wireguard/%s.d/peers", paths->prefix,
 		        paths->net);
-	return access(path_join(peers.text, host_name(vpn_address).text).text, F_OK) == 0;
+	return peers;
+}
+
+bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address)
+{
+	return access(path_join(peers_path(paths).text, host_name(vpn_address).text).text, F_OK) == 0;
+}
+
+uint64_t vpn_config_stamp(const struct paths *paths)
+{
+	const struct path peers = peers_path(paths);
+
+	return file_stamp(peers.text) + file_stamp(path_join(peers.text, "../firewall.nft").text) +
+	       file_stamp(path_join(peers.text, "../firewall-local.nft").text);
 }
 
 struct address vpn_config_read_observed_address(const struct paths *paths, const struct address *vpn_address)

@@ -22,5 +22,8 @@ struct vpn_key vpn_config_read_key(const struct paths *paths, const struct addre
 /* Returns true if the managed VPN has a peer with this address. Requires root. */
 bool vpn_config_has_peer(const struct paths *paths, const struct address *vpn_address);
 
+/* Returns a value that changes when a firewall file does, or a peer's file is added, replaced or deleted. */
+uint64_t vpn_config_stamp(const struct paths *paths);
+
 /* Returns the public address that this friend's VPN packets last came from; length 0 if the link is down. */
 struct address vpn_config_read_observed_address(const struct paths *paths, const struct address *vpn_address);

@@ -293,3 +293,24 @@ pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket)
 	*socket = ends[0];
 	return process.pid;
 }
+
+char *process_read(const char *const *argv)
+{
+	struct process process = {.files[STDIN_FILENO] = -1};
+	int ends[2];
+
+	fill_standard_files();
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return NULL;
+	process.files[STDOUT_FILENO] = ends[1];
+	process.files[STDERR_FILENO] = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	bool has_started = spawn(&process, &(struct process_options){.argv = argv}) == 0;
+
+	close_if_open(process.files[STDERR_FILENO]);
+	close(ends[1]);
+	char *output = file_read_fd(ends[0]);
+
+	if (has_started)
+		waitpid(process.pid, NULL, 0);
+	return output;
+}

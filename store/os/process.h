@@ -81,6 +81,12 @@ bool process_run(const struct process_options *options, struct process_result *r
  */
 pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket);
 
+/*
+ * Runs a program and returns its stdout, which the caller frees, or NULL. Ignores its stderr and exit status.
+ * Unlike process_run(), this uses a pipe, so it works if AppArmor keeps the program from writing to files.
+ */
+char *process_read(const char *const *argv);
+
 /* Returns true if the program exited with 0. */
 static inline bool process_succeeded(const struct process_result *result)
 {

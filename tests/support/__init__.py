@@ -16,6 +16,7 @@ terminal.py   a program on a pseudo-terminal
 container.py  a mail server in a podman container
 machine.py    one of several Debian hosts in a sandbox
 apparmor.py   Ubuntu's restrictions on WireGuard, for such a host
+vpn_monitor.py  checks that an installed VPN monitor goes quiet and still makes repairs
 world.py      a small Internet: registrar, resolver, external sender
 router.py     a home router with NAT in that Internet
 acme.py       a certificate authority for the world

@@ -7,7 +7,7 @@ ana's relay runs in front of her Postfix, so every message depends on her WireGu
 import pytest
 
 from tests.package.system import System, add_resolved, allow_network_sysctls, clear_host_config
-from tests.support import sandbox
+from tests.support import sandbox, vpn_monitor
 from tests.support.community import Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, attach
@@ -77,6 +77,10 @@ def test_the_web_page_is_served(community):
     ana = community["ana"]
     ana.sh(f"systemctl start meshd-web@{NET}")
     wait_until("the page lists the domain", lambda: DOMAIN in ana.sh("curl -s 127.0.0.1:10656"))
+
+
+def test_a_quiet_vpn_monitor_still_makes_repairs(community):
+    vpn_monitor.assert_repairs_after_going_quiet(community["ana"].sh, "/usr/local/share/meshd", NET)
 
 
 def test_vpn_address_is_restored_after_ipv6_is_disabled_again(community):
