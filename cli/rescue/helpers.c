@@ -49,7 +49,7 @@ enum exit_status helper_start_rescue_server(
 /* Returns a line "VPN_ADDRESS HOST..." for each friend that is not blocked. The caller frees it. */
 static char *list_friends(const struct config *config)
 {
-	struct settings *settings = settings_copy(&config->settings);
+	const struct settings *settings = &config->settings;
 	struct buffer lines = {.max = SIZE_MAX};
 
 	for (unsigned i = 0; i < settings->friend_count; i++) {
@@ -62,7 +62,6 @@ static char *list_friends(const struct config *config)
 			buffer_append_texts(&lines, " ", friend->vpn_hosts.list[k].text);
 		buffer_append_texts(&lines, "\n");
 	}
-	settings_destroy(settings);
 	return buffer_take_text(&lines);
 }
 

@@ -16,7 +16,7 @@ from tests.support.world import NET, PUBLIC_NETWORK
 
 pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
-LUZ = "luz.example"
+LUZ, BLOG = "luz.example", "blog.example"
 RELAYS = ("ana", "paz", "eva")
 MESSAGES = 18  # by chance, eva gets them all once in 400 million runs
 WARNING = "All your relayed mail will go through eva,"
@@ -38,7 +38,7 @@ def community(build):
         community.befriend("luz", name)
         community.setup_relay(name)
     luz, label = community["luz"], community.status("luz")["mx_label"]
-    community.host_domains("luz", LUZ)
+    community.host_domains("luz", LUZ, BLOG)
     mta_sts.start_policy_server(luz, LUZ, luz)
     luz.write(mta_sts.POLICY, f"version: STSv1\nmode: testing\nmx: mail.{LUZ}\nmax_age: 600\n")
     records = [f"@ MX 5 {label}", f"mta-sts A {luz.public}", '_mta-sts TXT "v=STSv1; id=1"']
@@ -102,6 +102,8 @@ def test_relay_cannot_pass_as_ours_by_announcing_our_address(community):
 
 
 def test_name_from_the_owner_is_proposed_with_a_warning(community):
+    """The name is still recognized as luz's if the `domains` file is not in alphabetical order."""
+    community.run("luz", f"meshctl domain add {BLOG}")
     community.add_records(LUZ, f"vps A {community['eva'].public}")
     certify_eva(community, f"vps.{LUZ}")
     doctor, table = follow_advice(community)
