@@ -111,8 +111,9 @@ def test_name_from_the_owner_is_proposed_with_a_warning(community):
     assert count_by_relay(community, 6) == {"eva": 6}
 
 
-def test_block_says_how_to_get_the_mail_back(community):
+def test_block_and_dns_say_how_to_get_the_mail_back(community):
     assert "MX record and its line in the policy" in community.run("luz", "meshctl block eva")
+    assert "delete its MX record and its line" in " ".join(community["luz"].sh("meshctl dns").split())
     community.set_zone(LUZ, re.sub(".* MX .* vps.*\n", "", community.zones[LUZ]))
     community["luz"].sh(f"sed -i /vps/d {mta_sts.POLICY}")
     assert "vps" not in "".join(follow_advice(community))
