@@ -6,9 +6,19 @@
 #include "cli/render/age.h"
 #include "cli/render/failure_text.h"
 #include "cli/render/render.h"
+#include "cli/render/table.h"
 #include "cli/render/text.h"
 
 enum { QUEUED_SHOWN_MAX = 10 }; /* per domain and relay */
+
+/* Prints the next hop in Postfix's notation, or "-" if the route has none. */
+static void print_next_hop(FILE *out, const json_t *route)
+{
+	if (field_text(route, "next_hop")[0] == '\0')
+		fputs("-", out);
+	else
+		fprintf(out, "[%s]:%lld", field_text(route, "next_hop"), field_integer(route, "port"));
+}
 
 void render_routes(FILE *out, const json_t *view)
 {
@@ -21,17 +31,25 @@ void render_routes(FILE *out, const json_t *view)
 	        {"deleted", N_("deleted")},
 	        {NULL, NULL},
 	};
+	struct table table;
 
+	if (json_array_size(view) == 0) {
+		fprintf(out, "%s\n", _("This server is not relaying for any domain."));
+		return;
+	}
+	table_init(&table);
+	fprintf(table.rows, "%s\n", _("DOMAIN\tMEMBER\tSTATE\tNEXT HOP"));
 	for (size_t i = 0; i < json_array_size(view); i++) {
 		const json_t *route = json_array_get(view, i);
 		const json_t *member = field_object(route, "member");
 
-		fprintf(out, "%-32s %-16s %s\n", field_text(route, "domain"),
+		fprintf(table.rows, "%s\t%s\t%s\t", field_text(route, "domain"),
 		        member != NULL ? member_label(member).text : "?",
 		        code_text_get(states, field_text(route, "state")));
+		print_next_hop(table.rows, route);
+		fputc('\n', table.rows);
 	}
-	if (json_array_size(view) == 0)
-		fprintf(out, "%s\n", _("This server is not relaying for any domain."));
+	table_print(&table, out);
 }
 
 /* Prints the newest messages of a queue entry. A reason that consecutive messages share is printed once. */
