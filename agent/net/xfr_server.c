@@ -403,6 +403,15 @@ const char *xfr_server_pending_zone(const struct xfr_server *server)
 	return NULL;
 }
 
+const struct xfr_zone *xfr_server_get_zone(const struct xfr_server *server, const char *pool)
+{
+	for (unsigned i = 0; server != NULL && i < POOLS_MAX; i++) {
+		if (server->zones[i].current.soa != NULL && strcmp(server->zones[i].name, pool) == 0)
+			return &server->zones[i].current;
+	}
+	return NULL;
+}
+
 /* --- New records --- */
 
 /* Finds or allocates the slot for `pool`, reusing slots of unconfigured zones. Returns NULL if full. */

@@ -42,6 +42,12 @@ void xfr_server_destroy(struct xfr_server *server);
 void xfr_server_set_zone(struct xfr_server *server, const struct effect *effect);
 
 /*
+ * Returns the latest signed version of a configured pool's zone (xfr_response.h), or NULL if there is none
+ * yet. It is valid until the loop runs again. `server` may be NULL.
+ */
+const struct xfr_zone *xfr_server_get_zone(const struct xfr_server *server, const char *pool);
+
+/*
  * Returns the name of a zone whose current serial the secondary has failed to serve for over a minute, or
  * NULL. `server` may be NULL.
  */

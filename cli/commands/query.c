@@ -58,6 +58,17 @@ enum exit_status query_fetch(
 		          "If it is yours, run:\n"
 		          "  meshctl domain add %s"),
 		        arguments[0], arguments[0]);
+	else if (count > 0 && field_equals(*view, "code", "unknown_pool"))
+		fail_as(ERROR_NOT_FOUND, "meshctl config get pool", _("this server does not publish %s"),
+		        arguments[0]);
+	else if (field_equals(*view, "code", "not_publisher"))
+		fail(_("To see the DNS records that you need, run:\n"
+		       "  meshctl dns"),
+		        "%s", _("this server has no zone because it is not publishing a pool"));
+	else if (field_equals(*view, "code", "zone_not_ready"))
+		fail(_("Try again in a minute or two. If there is still no zone, run:\n"
+		       "  meshctl status"),
+		        "%s", _("meshd has not built the zone yet"));
 	else
 		client_fail_with(cli, *view);
 	json_decref(*view);
@@ -76,6 +87,18 @@ static enum exit_status query(const struct cli *cli, const char *command, render
 enum exit_status command_route_list(struct cli *cli)
 {
 	return query(cli, "routes", render_routes);
+}
+
+enum exit_status command_zone(struct cli *cli)
+{
+	char pool[DOMAIN_LENGTH_MAX + 1] = "";
+	json_t *view;
+
+	if (cli->argc > 0 && !read_domain(cli->argv[0], pool))
+		return EXIT_USAGE;
+	enum exit_status status = query_fetch(cli, "zone", cli->argc, (char *[]){pool}, &view);
+
+	return status == EXIT_OK ? query_print(cli, render_zone, view) : status;
 }
 
 static enum exit_status print_events(const struct cli *cli, json_t *events)

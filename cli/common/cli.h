@@ -89,6 +89,7 @@ enum exit_status command_why(struct cli *cli);
 enum exit_status command_members(struct cli *cli);
 enum exit_status command_dns(struct cli *cli);
 enum exit_status command_dnssec(struct cli *cli);
+enum exit_status command_zone(struct cli *cli);
 enum exit_status command_log(struct cli *cli);
 enum exit_status command_metrics(struct cli *cli);
 enum exit_status command_trace(struct cli *cli);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * List output for `route list`, `queue` and `log`.
+ * List output for `route list`, `zone`, `queue` and `log`.
  */
 #include "cli/common/i18n.h"
 #include "cli/render/age.h"
@@ -50,6 +50,14 @@ void render_routes(FILE *out, const json_t *view)
 		fputc('\n', table.rows);
 	}
 	table_print(&table, out);
+}
+
+void render_zone(FILE *out, const json_t *view)
+{
+	for (size_t i = 0; i < json_array_size(view); i++) {
+		if (json_is_string(json_array_get(view, i)))
+			fprintf(out, "%s\n", json_string_value(json_array_get(view, i)));
+	}
 }
 
 /* Prints the newest messages of a queue entry. A reason that consecutive messages share is printed once. */

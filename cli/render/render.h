@@ -19,6 +19,7 @@ void render_members(FILE *out, const json_t *view);           /* members.c */
 void render_member(FILE *out, const json_t *view);            /* members.c: one "member" of "members" */
 void render_claims(FILE *out, const json_t *view);            /* members.c: `domain list --all` */
 void render_routes(FILE *out, const json_t *view);            /* lists.c */
+void render_zone(FILE *out, const json_t *view);              /* lists.c */
 void render_queue(FILE *out, const json_t *view);             /* lists.c */
 void render_queue_entries(FILE *out, const json_t *view);     /* lists.c: never reports an empty queue */
 void render_unanswered(FILE *out, const json_t *view);        /* trace.c: relays with no queue listing */

@@ -374,6 +374,7 @@ def test_every_failure_code_has_text(render):
         "members",
         "domain list --all",
         "route",
+        "zone",
         "queue",
         "metrics",
         "alert resolved x",

@@ -76,6 +76,13 @@ def test_json_output_matches_schema(community):
     ].items()
 
 
+def test_only_a_publisher_has_a_zone(community):
+    records = schema.check("zone", community["ana"].sh("meshctl --json zone"))
+    assert records[0].split()[3] == "SOA"
+    refusal = community["luz"].sh("! meshctl zone")
+    assert "not publishing a pool" in refusal and "  meshctl dns\n" in refusal
+
+
 def test_setup_asks_before_it_starts_the_relay(community):
     ana = community["ana"]
     ana.sh(f"systemctl stop {RELAY}")

@@ -46,6 +46,7 @@ static const struct query {
         {"alert", command_alert, "resolved"},
         {"member", command_members, "ana"},
         {"domain", command_domain_list_all, NULL},
+        {"zone", command_zone, NULL},
 };
 
 static struct bytes responses; /* meshd's remaining responses */
