@@ -66,6 +66,7 @@ static void apply_config(struct agent *agent, struct config *config)
 	config_fini(&agent->config);
 	agent->config = *config;
 	agent->has_config = true;
+	agent->debug_log.is_enabled = config->has_debug_log;
 	settings->vpn_key = vpn_config_read_key(&agent->paths, &settings->vpn.address);
 	settings->has_relay_queue = config_has_relay_queue(&agent->paths);
 	settings->has_asked_for_port25 = config_has_asked_for_port25(&agent->paths);

@@ -13,6 +13,7 @@
 
 #include <uv.h>
 
+#include "agent/debug_log.h"
 #include "proto/core.h"
 #include "proto/event.h"
 #include "proto/health/host_status.h"
@@ -24,6 +25,7 @@ struct agent {
 	uv_loop_t loop;
 	struct core *core;
 	struct event_history history;
+	struct debug_log debug_log;
 
 	struct config config;             /* the last valid configuration */
 	bool has_config;                  /* false only during startup */

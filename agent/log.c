@@ -2,6 +2,7 @@
 #include "agent/log.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -179,15 +180,29 @@ static bool stderr_is_journal(void)
 	return strcmp(own, journal) == 0;
 }
 
+void log_printf(int priority, const char *format, ...)
+{
+	va_list arguments;
+	char *line;
+
+	va_start(arguments, format);
+	int length = vasprintf(&line, format, arguments);
+
+	va_end(arguments);
+	MEMORY(length >= 0);
+	if (stderr_is_journal())
+		fprintf(stderr, "<%d>%s\n", priority, line);
+	else
+		fprintf(stderr, "%s: %s\n", log_priority_name(priority), line);
+	free(line);
+}
+
 void log_write(const struct event_record *record)
 {
 	char line[LOG_LINE_SIZE];
 	int priority = log_format(record, line);
 
-	if (stderr_is_journal())
-		fprintf(stderr, "<%d>%s\n", priority, line);
-	else
-		fprintf(stderr, "%s: %s\n", log_priority_name(priority), line);
+	log_printf(priority, "%s", line);
 }
 
 void log_event(const struct event *event)
@@ -211,6 +226,8 @@ const char *log_priority_name(int priority)
 		return "warning";
 	case LOG_NOTICE:
 		return "notice";
+	case LOG_DEBUG:
+		return "debug";
 	default:
 		return "info";
 	}

@@ -16,6 +16,9 @@ enum { LOG_LINE_SIZE = 1024 }; /* holds the longest line, with its NUL */
 /* Formats an event as one line of printable ASCII without a line end. Returns its syslog(3) priority. */
 int log_format(const struct event_record *record, char line[LOG_LINE_SIZE]);
 
+/* Writes one line with a syslog(3) priority to standard error. The text must already be sanitized. */
+void log_printf(int priority, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* These functions log an event to standard error, without rate limiting. */
 void log_write(const struct event_record *record);
 void log_event(const struct event *event);
@@ -23,5 +26,5 @@ void log_event(const struct event *event);
 /* Returns the JSON name of an event, such as "route_added"; static storage. */
 const char *log_event_name(enum event_code code);
 
-/* Returns "error", "warning", "notice" or "info"; static storage. */
+/* Returns "error", "warning", "notice", "info" or "debug"; static storage. */
 const char *log_priority_name(int priority);

@@ -14,6 +14,17 @@
 #include "proto/util/rng.h"
 #include "proto/util/steady_state.h"
 
+struct context;
+struct message;
+
+/* Observes peer messages; see core_set_message_tap(). */
+struct message_tap {
+	/* `message` is NULL if it could not be decoded. All pointers are valid only during the call. */
+	void (*on_message)(void *state, const struct context *ctx, const uint8_t peer[KEY_SIZE], bool is_sent,
+	        const struct message *message);
+	void *state;
+};
+
 struct context {
 	uint8_t key[KEY_SIZE];        /* our public key */
 	const uint8_t *secret;        /* our secret key: 64 bytes, borrowed */
@@ -24,6 +35,7 @@ struct context {
 	int64_t changed_ms;           /* monotonic time of the latest context_note_change() */
 	struct rng rng;
 	struct event_limit event_limit;
+	struct message_tap tap; /* zeroed if there is none */
 	struct tasks *tasks;    /* the scheduler (task.h) */
 	uint64_t last_id;       /* id of the newest effect that expects an answer */
 	struct effect *effects; /* queue, oldest first; the first `effects_taken` are already consumed */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "agent/debug_log.h"
 #include "agent/jobs/job.h"
 #include "proto/util/alloc.h"
 #include "store/codec/job_codec.h"
@@ -13,6 +14,8 @@ struct running_job {
 	struct job_runner *runner;
 	enum job type;
 	uint64_t id;
+	char *description;  /* for the debug log; owned */
+	int64_t started_ms; /* monotonic */
 	struct process *process;
 	job_done_fn *done;
 	void *context;
@@ -21,15 +24,17 @@ struct running_job {
 struct job_runner {
 	uv_loop_t *loop;
 	const struct paths *paths;
+	struct debug_log *debug_log;
 	struct running_job *running; /* linked list */
 };
 
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths)
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, struct debug_log *debug_log)
 {
 	struct job_runner *runner = allocate(1, sizeof *runner);
 
 	runner->loop = loop;
 	runner->paths = paths;
+	runner->debug_log = debug_log;
 	return runner;
 }
 
@@ -42,6 +47,7 @@ void job_runner_destroy(struct job_runner *runner)
 	for (struct running_job *job = runner->running; job != NULL; job = next) {
 		next = job->next;
 		process_cancel(job->process);
+		free(job->description);
 		free(job);
 	}
 	free(runner);
@@ -75,8 +81,11 @@ static void on_worker_done(void *context, const struct process_result *worker)
 		        codec_decode_reason(
 		                bytes_of(worker->output, worker->output_length), worker->message));
 	unlink_job(job);
+	debug_log_job(job->runner->debug_log, job->description, job->started_ms,
+	        (int64_t)uv_now(job->runner->loop), result.error == JOB_OK && result.rejected == 0);
 	job->done(job->context, &result);
 	job_result_fini(&result);
+	free(job->description);
 	free(job);
 }
 
@@ -106,6 +115,8 @@ void job_runner_start(struct job_runner *runner, const struct job_request *reque
 	        .runner = runner,
 	        .type = request->type,
 	        .id = id,
+	        .description = debug_log_describe_job(request),
+	        .started_ms = (int64_t)uv_now(runner->loop),
 	        .done = done,
 	        .context = context,
 	};

@@ -12,13 +12,14 @@
 #include "proto/jobs.h"
 #include "store/os/paths.h"
 
+struct debug_log;
 struct job_runner;
 
 /* Receives the result of a job, which is valid during the call. */
 typedef void job_done_fn(void *context, const struct job_result *result);
 
 /* Returns an idle runner, never NULL. The arguments must outlive it. */
-struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths);
+struct job_runner *job_runner_create(uv_loop_t *loop, const struct paths *paths, struct debug_log *debug_log);
 
 /*
  * Frees the runner; NULL is allowed. Running jobs are killed without a callback, so that they cannot

@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-enum { AUTHOR_KEY = 0 }; /* map key for the author's public key */
+enum { AUTHOR_KEY = 0, SEQ_KEY = 1 }; /* the map keys that every document starts with */
 
 int version_compare(const struct version *a, const struct version *b)
 {
@@ -39,15 +39,29 @@ static struct buffer signing_input(const struct document_type *type, struct byte
 	return input;
 }
 
+static const uint8_t *read_author(struct reader *reader, struct bytes document)
+{
+	reader_init(reader, document);
+	reader_map(reader, 1, UINT_MAX);
+	if (reader_uint(reader, UINT64_MAX) != AUTHOR_KEY)
+		return NULL;
+	return reader_fixed(reader, KEY_SIZE);
+}
+
 const uint8_t *signed_doc_author(struct bytes document)
 {
 	struct reader reader;
 
-	reader_init(&reader, document);
-	reader_map(&reader, 1, UINT_MAX);
-	if (reader_uint(&reader, UINT64_MAX) != AUTHOR_KEY)
-		return NULL;
-	return reader_fixed(&reader, KEY_SIZE);
+	return read_author(&reader, document);
+}
+
+uint64_t signed_doc_seq(struct bytes document)
+{
+	struct reader reader;
+
+	if (read_author(&reader, document) == NULL || reader_uint(&reader, UINT64_MAX) != SEQ_KEY)
+		return 0;
+	return reader_uint(&reader, UINT64_MAX);
 }
 
 static bool verify(const struct document_type *type, struct bytes body, const uint8_t *signature)

@@ -43,6 +43,9 @@ void document_hash(struct bytes document, uint8_t hash[HASH_SIZE]);
 /* Returns a view of the KEY_SIZE bytes that the document claims as its author, or NULL. Verifies nothing. */
 const uint8_t *signed_doc_author(struct bytes document);
 
+/* Returns the `seq` that the document claims, or 0. Verifies nothing, so use it only for logging. */
+uint64_t signed_doc_seq(struct bytes document);
+
 /*
  * Verifies the signature and only then decodes the body into `out` (SPEC 4.1), whose views point into
  * `document`. Set `is_verified` to skip the signature check for a previously verified document. Returns

@@ -3,6 +3,7 @@
 
 import itertools
 import os
+import re
 import shutil
 import signal
 import socket
@@ -139,6 +140,17 @@ def test_log_follow_shows_history_and_survives_restart(meshd, build):
             follower.terminate()
             fourth.terminate()
     assert events() == ["started"] * 4
+
+
+def test_debug_log_shows_a_failed_job_without_its_output(meshd, build):
+    replace_settings(SETTINGS + "log_level debug\n")
+    with subprocess.Popen(command(build), stderr=subprocess.PIPE, text=True) as again:
+        line = next(line for line in again.stderr if "job=delegation" in line)
+        again.terminate()
+        again.communicate()
+    assert re.fullmatch(
+        r"debug: job finished job=delegation subject=mx.test.example duration_ms=\d+ result=failed\n", line
+    )
 
 
 def test_notifies_systemd_of_start_and_stop(meshd, build):

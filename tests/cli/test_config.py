@@ -118,3 +118,8 @@ def test_public_address_replaces_same_family_and_host_name_replaces_both(server)
     assert sorted(server.ok("config", "get", "public_address").split()) == ["203.0.113.22", "2620:fe::9"]
     server.ok("config", "set", "public_address", "luz.dyn.example")
     assert server.ok("config", "get", "public_address") == "luz.dyn.example\n"
+
+
+def test_log_level_is_info_or_debug(server):
+    assert "info, debug" in server.refuses("config", "set", "log_level", "verbose")
+    server.ok("config", "set", "log_level", "debug")

@@ -251,7 +251,8 @@ class Meshd:
         for directory in (self._etc, self._run, state):
             os.makedirs(directory, exist_ok=True)
         settings = f"name ana\nvpn_address {ANA.address}\nmta other\npool {POOL}\nresolvers 127.0.0.1\n"
-        self.write("meshd.conf", settings + "test_networks 203.0.113.0/24\n")
+        self.settings = settings + "test_networks 203.0.113.0/24\n"
+        self.write("meshd.conf", self.settings)
         self.write("key", ANA.seed.hex() + "\n")
         self.set_friends([LUZ, PAZ, ROSA], blocked=[MAL])
         self.write("domains", "")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshd on the wire: which documents it stores, which it prefers, and how it passes them on."""
 
+import re
 import time
 
 import pytest
@@ -9,7 +10,7 @@ from tests.conformance.pymesh import documents, messages, names, wire
 from tests.conformance.pymesh.documents import NO_VERSION, Beacon, Card
 from tests.conformance.pymesh.messages import CardVersion
 from tests.conformance.rig import ANA, EVA, LUZ, MAL, PAZ, POOLS, PORT, ROSA, TEO, packed_values, vectors
-from tests.support.sandbox import wait_until
+from tests.support.sandbox import read, wait_until
 
 pytestmark = pytest.mark.sandbox(seconds=30)
 
@@ -308,3 +309,47 @@ def test_introduced_members_cannot_inflate_the_member_list(ana):
     assert len(members["eva"]["domains"]) < 1000
     assert len(members["eva"]["domains"]) + members["eva"]["omitted_domains"] == 5000
     assert set(ana.query("find", "eva")[0]["domains"]) == domains
+
+
+def set_log_level(meshd, level):
+    meshd.write("meshd.conf", f"{meshd.settings}log_level {level}\n")
+    meshd.query("reload")
+
+
+def debug_lines(meshd):
+    return re.findall(r"^debug: (.*)", read(meshd.LOG), re.M)
+
+
+def test_debug_log_follows_a_card_and_quotes_no_peer(ana):
+    luz, paz, card = ana.open(LUZ), ana.open(PAZ), LUZ.card()
+    assert luz.survives() and debug_lines(ana) == []
+    set_log_level(ana, "debug")
+    luz.send_card(card)
+    luz.send(messages.AlertAddress("private@luz.example"))
+    luz.send(messages.Error("private\ndebug: private"))
+    luz.send_bytes(b"\x91\x3f")  # a message of type 63
+    assert luz.survives() and paz.ask(LUZ) == card.data
+    for hop in ("received peer=luz", "sent peer=paz"):
+        ana.wait_for_log(hop, "type=CARD author=luz", f"version={card.body.seq}")
+    for kind in ("ALERT_ADDRESS", "ERROR", "unknown"):
+        ana.wait_for_log("received peer=luz", f"type={kind}")
+    set_log_level(ana, "info")
+    lines = debug_lines(ana)
+    assert luz.survives() and debug_lines(ana) == lines
+    assert not any("private" in line for line in lines)
+    assert not {event["line"] for event in ana.query("log")} & set(lines)
+
+
+def test_debug_log_counts_what_it_drops_and_crowds_out_no_event(ana):
+    flood, luz = 3000, ana.open(LUZ)
+    set_log_level(ana, "debug")
+    for _ in range(flood):
+        luz.send(messages.Ping())
+    assert luz.survives()
+    ana.open(PAZ)
+    ana.wait_for_log("peer up member=paz")
+    ana.wait_for_log("debug lines dropped")
+    ana.stop()
+    shown = sum("received peer=luz" in line and "type=PING" in line for line in debug_lines(ana))
+    dropped = sum(map(int, re.findall(r"debug lines dropped count=(\d+)", read(ana.LOG))))
+    assert 900 < shown < flood <= shown + dropped < flood + 200

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`meshctl log` on a relay records a friend joining, an outage, and a full disk."""
 
+import re
+
 import pytest
 
 from tests.e2e import scenario
@@ -31,6 +33,8 @@ def test_a_join_is_logged(community):
     wait_for_events(community, "ana", "peer refused")
     community.run("ana", f"meshctl friend add --allow '{community.key_line('luz')}'")
     community.set_mx(LUZ, f"10 {community.mx('luz')}.")
+    for name in ("ana", "luz"):
+        community.run(name, "meshctl config set log_level debug")
     community.run("luz", f"meshctl domain add {LUZ}; meshctl setup home --yes; meshctl check")
     wait_for_events(
         community,
@@ -102,6 +106,16 @@ def test_an_outage_is_logged(community):
     community["luz"].sh(f"systemctl stop meshd@{NET}")
     wait_for_events(community, "ana", "peer down member=luz")
     community["luz"].sh(f"systemctl start postfix meshd@{NET}")
+
+
+def test_the_debug_log_follows_a_domain_from_home_to_relay(community):
+    community["ana"].sh(f"meshctl trace marta@{LUZ}", check=False)
+    luz, ana = (community[name].sh(f"grep debug: /var/log/meshd@{NET}.log") for name in ("luz", "ana"))
+    card = r".* type=CARD author=luz .* version=(\d+)"
+    assert set(re.findall(f"sent peer=ana {card}", luz)) & set(re.findall(f"received peer=luz {card}", ana))
+    for job in (f"mx-lookup .*subject={LUZ}", "set-routes", "home-probe subject=", "sign-zone subject="):
+        assert re.search(rf"job finished job={job}.* duration_ms=\d+ result=ok\n", ana), job
+    assert "job=list-messages" in ana and "@" not in luz + ana
 
 
 def test_a_full_disk_is_logged(community):

@@ -43,7 +43,7 @@ static void fuzz_card(struct bytes input)
 
 	if (card_decode(input, true, &card) != RESULT_OK)
 		return;
-	INVARIANT(card.key == signed_doc_author(input));
+	INVARIANT(card.key == signed_doc_author(input) && card.seq == signed_doc_seq(input));
 	INVARIANT(fuzz_is_printable(card.name, ""));
 	check_round_trip(&card_schema, &card);
 
@@ -60,7 +60,7 @@ static void fuzz_beacon(struct bytes input)
 
 	if (beacon_decode(input, true, &beacon) != RESULT_OK)
 		return;
-	INVARIANT(beacon.key == signed_doc_author(input));
+	INVARIANT(beacon.key == signed_doc_author(input) && beacon.seq == signed_doc_seq(input));
 	check_round_trip(&beacon_schema, &beacon);
 }
 
