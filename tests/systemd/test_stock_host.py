@@ -79,6 +79,10 @@ def test_the_web_page_is_served(community):
     wait_until("the page lists the domain", lambda: DOMAIN in ana.sh("curl -s 127.0.0.1:10656"))
 
 
+def test_wireguard_keeps_its_port_after_a_reload(community):
+    assert community["ana"].sh(f"systemctl reload wg-quick@{NET} && ss -Hlnu 'sport = :655'")
+
+
 def test_a_quiet_vpn_monitor_still_makes_repairs(community):
     vpn_monitor.assert_repairs_after_going_quiet(community["ana"].sh, "/usr/local/share/meshd", NET)
 
