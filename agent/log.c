@@ -54,6 +54,7 @@ static const struct {
         [EVENT_MX_CHANGED] = {LOG_NOTICE, "mx_changed", "mx changed"},
         [EVENT_MX_LOOKUP_FAILED] = {LOG_WARNING, "mx_lookup_failed", "mx lookup failed"},
         [EVENT_OUTBOUND_DEFERRED] = {LOG_NOTICE, "outbound_mail_deferred", "outbound mail deferred"},
+        [EVENT_OUTBOUND_FLUSHED] = {LOG_INFO, "outbound_mail_flushed", "outbound mail flushed"},
 
         [EVENT_MTA_UP] = {LOG_INFO, "mta_up", "mta up"},
         [EVENT_MTA_DOWN] = {LOG_ERR, "mta_down", "mta down"},

@@ -11,7 +11,7 @@ enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 /* Returns the driver for a job. A remote server gets MTA_OTHER, which only reads the `recipients` file. */
 static const char *driver_name(const struct config *config, enum job type)
 {
-	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE)
+	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE && type != JOB_HOME_FLUSH)
 		return "relay";
 	return mta_names[settings_home_is_local(&config->settings) ? config_mta(config) : MTA_OTHER];
 }

@@ -96,6 +96,7 @@ static void print_outbound_row(struct summary *summary, const json_t *outbound)
 {
 	json_t *exits = filter_by_state(json_object_get(outbound, "exits"), "verified");
 	const char *state = evidence_word(field_text(outbound, "state"));
+	long long queued = field_integer(outbound, "queued");
 
 	begin_row(summary, _("Outbound:"));
 	if (json_array_size(exits) > 0 && !field_equals(outbound, "state", "broken"))
@@ -103,7 +104,12 @@ static void print_outbound_row(struct summary *summary, const json_t *outbound)
 		fprintf(summary->out, _("%s, via %s"), state, list_names(exits, "name").text);
 	else
 		fputs(state, summary->out);
-	if (json_object_get(outbound, "sent_age_s") == NULL)
+	if (queued > 0)
+		fprintf(summary->out,
+		        ngettext(" (%lld message waiting to leave)", " (%lld messages waiting to leave)",
+		                (unsigned long)queued),
+		        queued);
+	else if (json_object_get(outbound, "sent_age_s") == NULL)
 		fputs(_(" (no mail sent yet)"), summary->out);
 	else /* an old date may be the only sign that the smarthost setting was lost */
 		fprintf(summary->out, _(" (last used %s)"),

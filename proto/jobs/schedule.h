@@ -22,6 +22,7 @@ enum trigger {
 	ON_CHECK = 2,        /* `meshctl check`, which waits for the results */
 	ON_SERVER_HINT = 4,  /* a local mail server started or stopped listening */
 	ON_DNSSEC_CHECK = 8, /* `meshctl dnssec` */
+	ON_EXIT_OUTAGE = 16, /* the ingress deferred outbound mail because no exit answered */
 };
 
 enum subjects {

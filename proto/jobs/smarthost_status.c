@@ -43,5 +43,6 @@ static const struct field smarthost_status_fields[] = {
         ARRAY_FIELD(struct smarthost_status, exits, exit_count, EXITS_MAX, &exit_contact_schema),
         FIELD(FIELD_RECORD, struct smarthost_status, bounces, 0, .element = &bounces_schema,
                 .is_appended = true),
+        FIELD(FIELD_UINT, struct smarthost_status, unanswered_s, INT64_MAX, .is_appended = true),
 };
 const struct schema smarthost_status_schema = {SCHEMA(struct smarthost_status, smarthost_status_fields)};

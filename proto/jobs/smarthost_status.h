@@ -49,9 +49,10 @@ struct smarthost_status {
 	struct address failed_client;
 
 	int64_t sent_s;     /* when an exit last accepted a message from the mail server */
-	uint64_t deferrals; /* recipients and messages deferred since `sent_s` */
+	uint64_t deferrals; /* recipients and messages deferred since `sent_s`, other than unanswered ones */
 	int64_t deferred_s;
 	struct reason deferred_reason; /* the exit's reply; empty if no exit was available */
+	int64_t unanswered_s;          /* when mail was last deferred because no exit answered */
 
 	/* The usable exits: configured, allowed, and with a known pin. */
 	struct exit_contact exits[EXITS_MAX];

@@ -32,6 +32,10 @@ BLOCK_PORT_25 = """table inet provider {
     chain forward { type filter hook forward priority 0; oifname wan tcp dport 25 reject; }
 }
 """
+BLOCK_EXITS = """table inet outage {
+    chain output { type filter hook output priority 0; tcp dport 2587 reject; }
+}
+"""
 
 
 def join(community, name, number, *options):
@@ -424,6 +428,21 @@ def send_by_exim(community, subject):
     wait_for_message(community, subject)
 
 
+def send_by_exim_during_an_outage(community):
+    """meshd cannot see Exim's queue, so the operator flushes it as the guide says."""
+    luz, guide = community["luz"], (SOURCE / "doc/how-to/outbound.md").read_text()
+    luz.run("nft", "-f", "-", input=BLOCK_EXITS)
+    for number in range(3):
+        text = message(f"outage {number}")
+        luz.run("exim4", "-odi", "-i", "-f", MARTA, EXTERNAL_SENDER, input=text)
+    check_for(community, "exit_fails")
+    luz.sh("nft delete table inet outage")
+    check_until_gone(community, "exit_fails")
+    assert "outbound_stuck" not in findings(community) and luz.sh("exim4 -bpc") == "3\n"
+    luz.sh(re.search(r"flush Exim's queue, run:\n\n(.*)", guide)[1])
+    assert luz.sh("exim4 -bpc") == "0\n"
+
+
 @pytest.mark.parametrize("is_split", ["false", "true"])
 def test_exim_sends_and_still_signs(community, luz, is_split):
     luz.sh("systemctl stop postfix exim4; mkdir -p /etc/postfix; rm -rf /etc/exim4")
@@ -441,6 +460,8 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     outbound_setup.set_up(community, "luz")  # the commands are idempotent
     send_by_exim(community, f"by Exim, {is_split}")
     check_until_gone(community, "outbound_stuck")
+    if is_split == "true":
+        send_by_exim_during_an_outage(community)
     assert_undo_refuses(luz)
     outbound_setup.run_printed_commands(luz, undo_instructions(luz))
     assert "router = dnslookup" in luz.run("exim4", "-bt", EXTERNAL_SENDER)

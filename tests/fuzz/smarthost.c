@@ -87,7 +87,7 @@ static void answer_request(struct link *link, struct submission *session)
 	/* A 2xx or 5xx makes the client dequeue the message, so it must come from a verified exit. */
 	INVARIANT(code / 100 == 4 || link->is_verified);
 	INVARIANT(code != EXIT_ACCEPTED || result.step == steps[session->request]);
-	submission_answer(session, code, "ana", &reason);
+	submission_answer(session, code, false, "ana", &reason);
 }
 
 static void check_output(const struct submission *session, bool quotes_exit)

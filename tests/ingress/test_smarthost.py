@@ -332,8 +332,10 @@ def test_skips_silent_exit(home, ana, rosa):
 def test_tries_unresponsive_exits_once_per_transaction(home, ana):
     ana.replies["greeting"] = rig.HANG_UP
     client = log_in()
-    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.rcpt("b@out.test")[0]] == [250, 451, 451]
+    client.mail("")
+    assert [client.rcpt(f"{user}@out.test") for user in "abc"] == 3 * [(451, b"4.4.1 Exit ana: closed")]
     assert len(ana.dialogues) == 1
+    assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 0
     ana.replies = {}
     assert send(client)[0] == 250
 

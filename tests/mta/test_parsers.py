@@ -128,6 +128,18 @@ class TestPostfixQueue:
         }
         assert bool(read(json.dumps(message), "home-outbound")) == is_stuck
 
+    def test_home_queue_tells_an_unanswered_exit_from_other_deferrals(self, read):
+        said = "host 127.0.0.25[127.0.0.25] said: 451 {} (in reply to RCPT TO command)".format
+        outage, limit = "4.4.1 Exit vps: timeout", "4.0.0 Exit vps: 450 said: 451 4.4.1 Limit"
+        text = "\n".join(
+            json.dumps({**self.MESSAGE, "arrival_time": time, "recipients": [to, to]})
+            for time, reply in enumerate([limit, outage, outage], 1)
+            for to in [{"address": "b@far.test", "delay_reason": said(reply)}]
+        )
+        (stats,) = read(text, "home-outbound")
+        assert (stats["count"], stats["unanswered_count"], stats["unanswered_oldest_s"]) == (6, 4, 2)
+        assert stats["reason"] == f"451 {limit}"
+
     def test_home_queue_reports_cause_of_newest_failure(self, read):
         refused = {"delay_reason": "connect to filter: Connection refused"}
         text = "\n".join(

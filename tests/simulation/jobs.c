@@ -539,6 +539,7 @@ void job_run(
 	        [JOB_QUEUE] = run_queue,
 	        [JOB_FLUSH] = run_flush,
 	        [JOB_HOME_QUEUE] = run_noop,
+	        [JOB_HOME_FLUSH] = run_noop,
 	        [JOB_HOST_LOOKUP] = run_host_lookup,
 	        [JOB_HELO_LOOKUP] = run_noop,
 	        [JOB_EXIT_PORT] = run_noop,

@@ -39,6 +39,9 @@ VPS_PROVIDER = """add table ip provider
 add chain ip provider output { type filter hook output priority filter; }
 add rule ip provider output oifname wan tcp dport 25 drop"""
 
+OUTAGE = """add table ip outage
+add chain ip outage forward { type filter hook forward priority filter; policy drop; }"""
+
 
 def prepare(root):
     """Masks systemd-timedated so that the test does not depend on whether the host uses NTP."""
@@ -75,7 +78,8 @@ class Home(Member):
 
     def connect(self):
         super().connect()
-        Router(self).run("nft", "-f", "-", input=PROVIDER)
+        self.router = Router(self)
+        self.router.run("nft", "-f", "-", input=PROVIDER)
 
 
 class Story(Walkthrough):
@@ -223,6 +227,23 @@ def test_sends_alert_while_mail_server_is_down(story):
 def test_stays_healthy_after_restart(story):
     story["home"].type("meshctl service restart meshd ingress")
     story.wait_until_green("home", "mail is arriving", "meshctl check")
+
+
+def test_both_backlogs_arrive_after_an_outage(story):
+    home, vps = story["home"], story["vps"]
+    home.router.run("nft", "-f", "-", input=OUTAGE)
+    for _ in range(3):
+        home.run("sendmail", "-f", MARTA, EXTERNAL_SENDER, input="Subject: during the outage\n\n")
+    write(story, MARTA, "queued")
+    wait_until("the relay has queued", lambda: MARTA in vps.sh("meshctl queue list"), SECONDS, 2)
+    wait_until("the home has deferred", lambda: home.sh("postqueue -j").count("451 4.4.1") == 3, SECONDS, 2)
+    home.router.run("nft", "delete table ip outage")
+
+    wait_until("it arrives", lambda: "Subject: queued" in str(list(mailbox_messages(home))), SECONDS, 1)
+    wait_until("all have left", lambda: "".join(story.mail.inbox()).count("during the outage") == 3, SECONDS)
+    story.wait_until_green("home", "mail is arriving")
+    log = home.sh("meshctl log")
+    assert log.count("outbound mail flushed") == 1 and "outbound_stuck" not in log
 
 
 @pytest.mark.remedy("friend_not_connected")

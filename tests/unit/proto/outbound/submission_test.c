@@ -33,7 +33,7 @@ static const char *answer(unsigned code)
 {
 	struct reason reason = text_reason("said so");
 
-	submission_answer(&session, code, "ana", &reason);
+	submission_answer(&session, code, false, "ana", &reason);
 	return session.smtp.output;
 }
 
