@@ -63,9 +63,12 @@ struct outage_sentence rescue_sentence(const json_t *view)
 	bool is_useful = field_integer(field_object(view, "waiting"), "messages") > 0;
 	struct outage_sentence sentence = {""};
 
-	for (size_t i = 0; i < json_array_size(domains); i++)
-		is_useful |= field_equals(
-		        field_object(json_array_get(domains, i), "diagnosis"), "code", "mta_down");
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		const json_t *diagnosis = field_object(json_array_get(domains, i), "diagnosis");
+
+		is_useful |= field_equals(diagnosis, "code", "mta_down") &&
+		             !field_equals(diagnosis, "failure", "silent"); /* then nothing is queued */
+	}
 	if (is_useful)
 		snprintf(sentence.text, sizeof sentence.text, "%s",
 		        _("To read queued mail in the meantime:\n"

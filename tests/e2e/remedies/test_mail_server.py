@@ -79,6 +79,8 @@ def test_stop_and_start_is_one_problem_and_one_recovery(community, luz):
     luz.sh("systemctl stop postfix")
     queue_at(community, "ana")
     check(community, "luz", CRITICAL, "mta_down")
+    trace = " ".join(luz.sh(f"meshctl trace {MARTA}").split())
+    assert "Queued at ana" in trace and "was told to retry" not in trace
     community.wait_for_output("ana", "meshctl log", "home down")
     luz.sh("systemctl start postfix")
     wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)

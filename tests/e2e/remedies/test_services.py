@@ -13,13 +13,26 @@ from tests.support.prometheus import Prometheus
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
 
-pytestmark = [pytest.mark.sandbox(seconds=290), pytest.mark.usefixtures("fast_clock")]
+pytestmark = [pytest.mark.sandbox(seconds=380), pytest.mark.usefixtures("fast_clock")]
 
 
 @pytest.mark.remedy("mta_down")
 def test_mta_stopped(community, operator):
     community["luz"].sh("systemctl stop postfix")
     operator.repair("luz")
+
+
+def test_status_promises_no_queuing_while_postfix_listens_without_greeting(community):
+    luz = community["luz"]
+    luz.sh("cp /etc/postfix/main.cf /tmp; postconf -e smtpd_relay_restrictions=permit_mynetworks")
+    luz.sh("postconf -X smtpd_recipient_restrictions; systemctl reload postfix")  # smtpd exits at startup
+    sent = community.mail.send(f"marta@{LUZ}")
+    community.wait_for_status("luz", "accepts connections but")
+    screen = " ".join(luz.sh("meshctl status", check=False).split())
+    assert "will queue" not in screen and "mail server's log" in screen
+    assert "marta@" in community.external.sh("postqueue -j")
+    luz.sh("cp /tmp/main.cf /etc/postfix; systemctl restart postfix")
+    community.mail.wait(sent)
 
 
 def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(community):
