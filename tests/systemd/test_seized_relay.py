@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks what a relay's disk reveals about a friend's mail (SPEC 12.2).
 
-All of ana's writes go to one ext4 file system, whose raw device is searched. luz stays online throughout.
+All of ana's writes go to one ext4 file system, whose raw device is searched. luz stays online until the
+last test. The documented commands that read the relay's journal are tested here too.
 """
 
 import os
+import re
 import uuid
 
 import pytest
 
 from tests.package.system import System, clear_host_config
 from tests.support import sandbox, smtp
-from tests.support.community import RELAY, Community
+from tests.support.build import SOURCE
+from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
 from tests.support.sandbox import SCRATCH, wait_until
 from tests.support.world import attach
 
@@ -19,6 +22,7 @@ pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 DEVICE, DISK = f"{SCRATCH}/device", f"{SCRATCH}/disk"
 RECIPIENT = "marta@luz.example"
+GUIDE = sandbox.read(SOURCE / "doc/how-to/monitoring.md")
 
 
 def prepare(root):
@@ -105,3 +109,30 @@ def test_a_setting_keeps_the_log_on_disk(community):
     assert on_disk(ana, send(community, 1)) == set()
     assert ana.sh(f"grep -rl {senders[0]} /var/log", check=False) == ""
     assert ana.sh(f"systemctl show -p MainPID {RELAY}") == pid
+
+
+def summary(ana):
+    """Runs the monitoring guide's pflogsumm command. Returns its totals of deliveries and discards."""
+    (command,) = re.findall(r"^    journalctl (?:.*\|\n)+.*pflogsumm.*", GUIDE, re.M)
+    report = ana.sh(command)
+    return [int(re.search(rf"^ *(\d+) +{name}\b", report, re.M)[1]) for name in ("delivered", "discarded")]
+
+
+def test_pflogsumm_counts_each_live_and_queued_delivery(community):
+    ana, luz = community["ana"], community["luz"]
+    log = "journalctl --namespace=meshd-relay -o cat"
+    delivered, _ = summary(ana)
+    canary, vpn_address = "mesh-canary+queue@luz.example", community.member("luz", "ana")["vpn_address"]
+    smtp.send(canary, sender="", to=vpn_address, machine=luz)
+    community.wait_for_output("ana", f"{log} | grep '/smtp.* to=<{canary}>'", "status=sent")
+
+    envelope = "MAIL FROM:<live@outside.example>", f"RCPT TO:<{RECIPIENT}>", "RCPT TO:<pepe@luz.example>"
+    commands = f"EHLO {community.external.host}", *envelope, "DATA", "Subject: live\r\n\r\n."
+    assert smtp.converse(*commands, to=ana.public, machine=community.external)[-1].startswith("250")
+
+    luz.sh(f"systemctl stop {INGRESS}")
+    smtp.send(RECIPIENT, to=ana.public, machine=community.external)
+    luz.sh(f"systemctl start {INGRESS}")
+    flush = f"postqueue -c {RELAY_CONFIG} -f; {log} | grep '/smtp.* to=<{RECIPIENT}>'"
+    community.wait_for_output("ana", flush, "status=sent")
+    assert summary(ana) == [delivered + 3, 0]
