@@ -23,7 +23,7 @@ from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, PUBLIC_NETWORK, mailbox_messages
 
-pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=600), pytest.mark.ordered]
+pytestmark = [pytest.mark.package, pytest.mark.sandbox(seconds=750), pytest.mark.ordered]
 
 GUIDE = sandbox.read(SOURCE / "doc/how-to/ansible.md")
 INVENTORY, CLOUD_CONFIG = re.findall(r"^```yaml\n(.*?)^```", GUIDE, re.M | re.S)
@@ -35,6 +35,10 @@ MARTA = f"marta@{DOMAIN}"
 OLD_ZONE = '@ 7200 TXT "v=spf1 ip4:198.51.100.7 -all"\n@ MX 10 mail.outside.example.\nmail A 203.0.113.21'
 BLOCK_PORT_25 = """table ip provider {
     chain out { type filter hook postrouting priority filter; oifname wan tcp dport 25 drop; }
+}
+"""
+BLOCK_SUBMISSION = """table inet firewall {
+    chain in { type filter hook input priority filter; tcp dport 2587 reject; }
 }
 """
 CLOUD_IMAGE_SETTINGS = """datasource_list: [NoCloud]
@@ -132,8 +136,18 @@ def test_passes_ansible_lint(lab):
     lab["laptop"].sh("cd; ansible-lint --offline --strict --profile production correomesh.yml")
 
 
+def test_a_failed_installation_shows_the_error_without_retrying(lab):
+    output = lab.play("-e correomesh_package=inventory.yml", succeeds=False)
+    assert "Invalid archive signature" in output and "RETRYING" not in output
+
+
 def test_an_invalid_option_is_not_mistaken_for_a_finished_init(lab):
     assert "Read the key line" not in lab.play("-e correomesh_vpn=pigeon", succeeds=False)
+
+
+def test_installs_age_for_encrypted_backups(lab):
+    for name in ("home", "vps"):
+        lab[name].sh("age --version")
 
 
 def test_mail_stays_at_the_provider_by_default(lab):
@@ -161,6 +175,13 @@ def wait_until_relayed(lab, relay):
 
     wait_until(f"{relay} accepts mail", is_accepted, SECONDS, interval=2)
     wait_until("it arrives", lambda: any(recipient in each.text for each in mailbox_messages(lab["home"])))
+
+
+def test_an_unreachable_exit_fails_with_the_status(lab):
+    lab["vps"].run("nft", "-f", "-", input=BLOCK_SUBMISSION)
+    status, found, _ = lab.play(succeeds=False).partition("Fix the problem shown above")
+    assert found and "connection refused" in status.rpartition('"stderr": ')[2]
+    lab["vps"].sh("nft delete table inet firewall")
 
 
 def test_a_blocked_port_fails_with_the_reason(lab):
