@@ -54,7 +54,7 @@ static void a_partial_entry_in_a_set_is_rejected(void **state)
 
 static void comparison_ignores_only_seq(void **state)
 {
-	struct beacon previous[] = {ana, ana, ana, ana, ana};
+	struct beacon previous[] = {ana, ana, ana, ana, ana, ana, ana, ana};
 
 	(void)state;
 	previous[0].seq--;
@@ -62,6 +62,9 @@ static void comparison_ignores_only_seq(void **state)
 	previous[2].mail_up = false;
 	previous[3].draining = true;
 	previous[4].reached.length = 0;
+	previous[5].queued_step++;
+	previous[6].oldest_step++;
+	previous[7].is_full = true;
 	for (size_t i = 0; i < ARRAY_COUNT(previous); i++)
 		assert_int_equal(beacon_differs(&previous[i], &ana), i > 0);
 }
