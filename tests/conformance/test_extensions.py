@@ -18,7 +18,7 @@ from tests.conformance.rig import (
     vectors,
 )
 
-pytestmark = pytest.mark.sandbox(seconds=10)
+pytestmark = pytest.mark.namespaces(seconds=10)
 
 LATER = list(LATER_VALUES.values())
 
