@@ -106,8 +106,7 @@ static void print_outbound_row(struct summary *summary, const json_t *outbound)
 		fputs(state, summary->out);
 	if (queued > 0)
 		fprintf(summary->out,
-		        ngettext(" (%lld message waiting to leave)", " (%lld messages waiting to leave)",
-		                (unsigned long)queued),
+		        ngettext(" (%lld message queued)", " (%lld messages queued)", (unsigned long)queued),
 		        queued);
 	else if (json_object_get(outbound, "sent_age_s") == NULL)
 		fputs(_(" (no mail sent yet)"), summary->out);
