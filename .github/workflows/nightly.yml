@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Tests the package, the image, the documented setup commands and the upgrade from 2.0.
+# Tests the package, the image, the documented setup commands and the upgrade from 2.4.
 name: nightly
 
 on:
@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # 2.0 is built from its commit
+          fetch-depth: 0 # 2.4 is built from its commit
       - run: dev/platforms --package
       - if: failure()
         uses: actions/upload-artifact@v4

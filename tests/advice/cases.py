@@ -93,7 +93,7 @@ BEHIND_NAT = [
     Case("address-forgotten", MOVE, ["@ MX 5 {key}; * A {web}"]),
     Case("former-tunnel", MOVE, ["@ MX 10 tunnel; tunnel A {relay}", MX_SPF]),
     Case("appended-to-value", MOVE, ["@ MX 5 {key}.{zone}", RELAY_HOST]),
-    # As version 2.1 left them.
+    # The relay is already an MX.
     Case("relay-first", DONE, ["@ MX 5 {key}", RELAY_HOST, SELF, RELAY_SPF]),
     Case("relay-tied-at-0", DONE, ["@ MX 0 {key}; @ MX 0 mail; mail A {home}", RELAY_HOST, RELAY_SPF]),
     signed("relay-only", DONE, ["@ MX 50 {key}", RELAY_DANE, RELAY_SPF]),
@@ -144,7 +144,7 @@ PUBLIC = [
         [SELF, "@ A {web}", spf(f"a mx {INCLUDE} -all")],
         known_harm="SPF for provider goes from pass to permerror",
     ),
-    # As version 2.1 left them.
+    # The relay is already an MX.
     Case("relay-as-backup", DONE, [SELF, "@ MX 50 {key}", RELAY_HOST, RELAY_SPF]),
     signed("dane-backup", DONE, [SELF_DANE, "@ MX 50 {key}; {key} AAAA {relay6}", RELAY_DANE, RELAY_SPF]),
 ]

@@ -499,7 +499,6 @@ def remedy_of(render, code, *options, finding=(), language="en", **status):
         ("relay_not_connected", "restart vpn", {}, {"has_external_vpn": True}),
         ("relays_not_connected", "restart vpn", {}, {"has_external_vpn": True}),
         ("relays_not_connected", "meshctl block", {"vpn": "tinc"}, {"vpn": "wireguard"}),
-        ("relay_not_connected", "ana:\n  meshctl service", {"vpn": "wireguard"}, {"vpn": "tinc"}),
         ("identity_cloned", "stop vpn", {}, {"has_external_vpn": True}),
         ("mx_host_untested", "set public_address", {"public_address": ""}, {}),
         ("public_address_changed", "auto", {"vpn": "tinc"}, {"vpn": "tinc", "is_publishing": True}),

@@ -3,7 +3,7 @@
 
 It starts from that release's package, backups and state. Throughout the upgrade, a sender that requires DANE
 writes to both homes, and both homes send through an exit. The upgrade needs no changes to settings or DNS.
-It raises no new alert. The old release's alert about a dead name server is repeated only after 2.0 and 2.1.
+It raises no new alert, and does not repeat the old release's alert about a dead name server.
 
 The new package is given by --deb or built here; the old one is built from its commit. dev/platforms runs this
 test, while dev/check runs only test_state.py.
@@ -123,7 +123,7 @@ def restore(c, release, name, package):
 def upgrade(c, name, package):
     """Upgrades a member, checking that all services restart and the operator's files are unchanged."""
     machine, units = c[name], f"{UNITS} {RELAY}" if name in RELAYS else UNITS
-    ours = "-name '*.lock' -o -name host-up -o -name firewall.nft"
+    ours = "-name '*.lock' -o -name firewall.nft"
     list_files = f"cd /etc; find meshd/{NET} postfix tinc {ours} -o -type f -exec sha256sum {{}} +"
     list_starts = f"systemctl show --value -p InvocationID {units}"
     files, starts = machine.sh(list_files), machine.sh(list_starts).split()
@@ -132,7 +132,7 @@ def upgrade(c, name, package):
     assert not set(starts) & set(machine.sh(list_starts).split())
     assert set(machine.sh(list_files).splitlines()) == set(files.splitlines())
     wait_until("tincd is unprivileged", lambda: machine.sh("pgrep -u meshd-tinc -x tincd"))
-    wait_until("the VPN's firewall is updated", lambda: 'comment "meshd"' in machine.sh("nft list ruleset"))
+    wait_until("the VPN's firewall is loaded", lambda: 'comment "meshd"' in machine.sh("nft list ruleset"))
     assert ("2587" in machine.sh("nft list ruleset")) == (name in RELAYS)
 
 
@@ -262,24 +262,18 @@ def test_every_message_is_in_its_mailbox(c, traffic):
     assert {number: set(copies) for number, copies in c.mail.delivered().items()} == mailboxes
 
 
-@pytest.fixture
-def standing_alerts(pytestconfig):
-    """The alerts about the dead name server. meshd discards the record of one sent before 2.2."""
-    return ["firing"] * (2 if pytestconfig.getoption("--release") in ("2.0", "2.1") else 1)
-
-
-def test_the_upgrade_sends_no_new_alert(c, standing_alerts):
+def test_the_upgrade_sends_no_new_alert(c):
     for name in NUMBERS:
         alerts.wait_until_due(c[name])
     for name in NUMBERS:
-        alerts.wait_for(c[name], "test", *standing_alerts)
+        alerts.wait_for(c[name], "test", "firing")
 
 
-def test_the_new_version_resolves_the_old_alert(c, before, standing_alerts):
+def test_the_new_version_resolves_the_old_alert(c, before):
     c.set_zone(POOL_PARENT, before["delegation"])
     community.for_each(NUMBERS, c.check)
     for name in NUMBERS:
-        alerts.wait_for(c[name], "test", *standing_alerts, "resolved")
+        alerts.wait_for(c[name], "test", "firing", "resolved")
 
 
 def test_the_pool_has_the_same_records(c, before):
