@@ -52,3 +52,7 @@ def test_getting_started(build, pytestconfig, names):
 def test_machines_cover_all_traits_without_conflicts():
     assert {name for names in MACHINES + EXTRA_MACHINES for name in names.split(",")} == set(TRAITS)
     assert all(are_compatible(traits_named(names.split(","))) for names in MACHINES + EXTRA_MACHINES)
+
+
+def test_a_host_that_already_rejects_all_mail_is_not_drawn():
+    assert not are_compatible(traits_named(["docker_without_iptables", "server_requires_ptr"]))

@@ -281,7 +281,7 @@ def open_relay_by_ipv6(host):
     assert not host.open_relays()
 
 
-@trait(provides="server container address", cause="proxy")
+@trait(provides="server container address hidden_clients", cause="proxy")
 def docker_without_iptables(host):
     """All clients arrive through docker-proxy, so the server never sees their addresses (Mailu#332)."""
     host.run_container("mail-server", "25:25", uses_iptables=False)
@@ -339,7 +339,7 @@ def wildcard_spf(host):
     host.server.restrict(add_policyd_spf(host.server.machine))
 
 
-@trait()
+@trait(excludes="hidden_clients")  # such a server would reject all mail even before setup
 def server_requires_ptr(host):
     """Neither Docker's gateway nor a synthetic probe address has a PTR record (docker-mailserver#2970)."""
     host.world.set_reverse_names({EXTERNAL: "mail.outside.example"})
