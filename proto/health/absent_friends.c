@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/absent_friends.h"
 
+#include "proto/health/relay_health.h"
+
 bool friend_is_absent(const struct health_inputs *inputs, const uint8_t key[KEY_SIZE])
 {
 	const struct dial_target *target = dialer_find(&inputs->peers->dialer, key);
@@ -71,6 +73,20 @@ static bool is_missed_as_relay(const struct warning_scan *scan, const struct mem
 	       scan_is_older_than(scan, target->since_ms, HEALTH_SILENCE_MS);
 }
 
+/*
+ * Returns true if `friend` is a silent relay whose address is in a static MX, and senders can use another.
+ * The domain then shows as OK, but the address may have a new owner, which only a probe could tell us.
+ */
+static bool is_bypassed_in_static_mx(const struct warning_scan *scan, const struct member *friend)
+{
+	struct relay_health relays[CARD_SELECTED_MAX];
+	unsigned count = relay_health_list(scan->ctx, scan->inputs, relays);
+	const struct relay_health *bypassed = relay_health_find_bypassed(relays, count);
+
+	return bypassed != NULL && bypassed->relay == friend &&
+	       domain_auditor_lists(scan->inputs->auditor, NULL, &friend->public[FAMILY_IPV4]);
+}
+
 void absent_friend_warnings_add(struct warning_scan *scan)
 {
 	for (unsigned i = 0; i < scan->settings->friend_count; i++) {
@@ -80,6 +96,8 @@ void absent_friend_warnings_add(struct warning_scan *scan)
 		if (friend == NULL || !friend_is_absent(scan->inputs, friend->key))
 			continue;
 		cause = absent_friend_finding(scan->inputs, friend->key);
+		if (is_bypassed_in_static_mx(scan, friend))
+			cause.address = friend->public[FAMILY_IPV4];
 		if (is_missed_as_relay(scan, friend) || explains_a_problem(scan, &cause))
 			warning_put(scan, cause);
 	}

@@ -346,6 +346,7 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
 
     is_the_proof = {"disk_full", "friend_left", "friend_removed_us"}
     asks_the_operator = {
+        "relay_not_connected",
         "relays_not_connected",
         "mta_no_postmaster",
         "friend_request",
@@ -354,6 +355,7 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
     }
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)
+    assert not re.search("delete|deny", remedy_of(render, "relay_not_connected"))
 
 
 def test_every_failure_code_has_text(render):

@@ -81,6 +81,25 @@ static void does_not_recommend_the_old_address_of_a_disconnected_relay(void **st
 	expect("relay_not_connected");
 }
 
+static void warning_names_the_listed_address_of_a_silent_relay(void **state)
+{
+	const struct finding *warning;
+
+	(void)state;
+	expect("ok");
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(600);
+	expect("ok");
+	warning = cluster_warning(LUZ, FINDING_RELAY_NOT_CONNECTED);
+	assert_non_null(warning);
+	assert_int_equal(address_compare(&warning->address, &cluster.nodes[EVA].settings.public4), 0);
+
+	set_addresses(1 << ANA); /* as the remedy says */
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG));
+	assert_int_equal(cluster_warning(LUZ, FINDING_RELAY_NOT_CONNECTED)->address.length, 0);
+}
+
 static void mail_arrives_without_a_pool(void **state)
 {
 	struct route_view *routes;
@@ -479,6 +498,7 @@ UNIT_MAIN(STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
         STATIC_TEST(diagnoses_missing_final_dot), STATIC_TEST(relay_with_backlog_is_not_removable),
         STATIC_TEST(fails_while_mx_lists_bouncing_relay), STATIC_TEST(warns_about_missing_or_draining_relay),
         STATIC_TEST(friend_probe_verifies_local_relay),
+        STATIC_TEST(warning_names_the_listed_address_of_a_silent_relay),
         STATIC_TEST(mta_sts_holds_back_the_mx_and_dane_does_not),
         STATIC_TEST(beacon_does_not_mask_wrong_host),
         STATIC_TEST(wrong_host_still_fails_when_other_relay_drains),
