@@ -33,6 +33,21 @@ def test_users_see_each_relays_figure_and_only_developers_see_the_target():
     assert "| **1.24×: missed** | at most 1.1 |" in texts[page.DETAILS_PAGE]
 
 
+def test_users_see_the_idle_cost_of_the_quick_start_beside_stock_postfix():
+    figures = [
+        Figure("Time measured", 60, "minutes"),
+        Figure("Stock Postfix: processes", 1, "per hour"),
+        Figure("Stock Postfix: CPU time", 0.06, "s/hour"),
+        Figure("Home: processes", 1200, "per hour", at_most=1000),
+        Figure("Home: CPU time", 9.5, "s/hour"),
+    ]
+    on_a_bridge = page.Result([Figure("Idle home: CPU time", 3.25, "s/hour", profile="meshd 3.25")], [], "")
+    texts = page.documents({"quick_start": page.Result(figures, [], "Measured today."), "idle": on_a_bridge})
+    summary = texts[page.SUMMARY_PAGE]
+    assert "| Idle machine | Stock Postfix | Home |" in summary and "3.25" not in summary
+    assert "| Processes (per hour) | 1 | 1,200 |\n| CPU time (s/hour) | 0.06 | 9.5 |\n\nMeasured" in summary
+
+
 def test_a_ratio_agrees_with_the_printed_figures():
     assert report.ratio(10.149, 10.051) == 1
 

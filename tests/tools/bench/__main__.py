@@ -12,7 +12,19 @@ from pathlib import Path
 
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
-from tests.tools.bench import cgroups, core, gossip, growth, idle, mail, page, relay, report, view
+from tests.tools.bench import (
+    cgroups,
+    core,
+    gossip,
+    growth,
+    idle,
+    mail,
+    page,
+    quick_start,
+    relay,
+    report,
+    view,
+)
 from tests.tools.bench.usage import wait_until_idle
 
 SUITES = {
@@ -23,16 +35,19 @@ SUITES = {
     "growth": growth,
     "view": view,
     "core": core,
+    "quick_start": quick_start,
 }
+ON_REQUEST = "quick_start"  # needs the real clock, and reports nothing until it ends
 SILENCE_SECONDS = 600  # kill a suite that reports nothing for this long
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="dev/bench")
-    parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"{', '.join(SUITES)}; default: all")
+    parser.add_argument("suites", nargs="*", metavar="SUITE", help=", ".join(SUITES))
     rows = [*relay.ROWS, *mail.ROWS]
     parser.add_argument("--only", action="append", default=[], choices=rows, help="run only this row")
     parser.add_argument("--quick", action="store_true", help="use small sizes, to test the benchmark itself")
+    parser.add_argument("--minutes", type=int, default=60, help=f"how long {ON_REQUEST} measures")
     parser.add_argument("--record", action="store_true", help="save the results and update the docs")
     parser.add_argument("--build", required=True, type=Build, help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -42,6 +57,7 @@ def parse_arguments():
         parser.error("--record cannot be combined with --only or --quick")
     if options.only:
         options.suites = [name for name in ("relay", "mail") if set(options.only) & set(SUITES[name].ROWS)]
+    options.suites = options.suites or [name for name in SUITES if name != ON_REQUEST]
     return options
 
 
@@ -57,9 +73,9 @@ def run_suite(name, options, pipe):
     os._exit(0)  # do not wait for the threads of a failed row
 
 
-def receive(reader):
+def receive(reader, patience_seconds):
     """Yields a suite's results until it exits or hangs."""
-    while reader.poll(SILENCE_SECONDS):
+    while reader.poll(patience_seconds):
         try:
             yield reader.recv()
         except EOFError:
@@ -71,11 +87,14 @@ def measure(name, options):
     reader, writer = multiprocessing.Pipe(duplex=False)
     process = multiprocessing.get_context("fork").Process(target=run_suite, args=(name, options, writer))
     began, figures, failed = time.monotonic(), [], []
+    patience_seconds = SILENCE_SECONDS
+    if name == ON_REQUEST:
+        patience_seconds += SILENCE_SECONDS + 60 * (quick_start.SETTLING_MINUTES + options.minutes)
     print(f"{name}:", flush=True)
     process.start()
     writer.close()
     try:
-        for figure in receive(reader):
+        for figure in receive(reader, patience_seconds):
             if isinstance(figure, report.Failure):
                 failed.append(figure.name)
                 continue
@@ -110,7 +129,7 @@ def main():
     options = parse_arguments()
     results, notes, problems = {}, [], []
     recorded = [] if options.quick else [each for result in page.load().values() for each in result.figures]
-    for name in options.suites or SUITES:
+    for name in options.suites:
         was_idle = options.quick or wait_until_idle()
         figures, failed = measure(name, options)
         if any(each.is_timed for each in figures) and not (options.quick or was_idle and wait_until_idle()):

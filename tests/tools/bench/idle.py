@@ -68,15 +68,44 @@ def dns_queries_in(packet):
             stream = stream[end:]
 
 
+def count_queries(packets):
+    return collections.Counter(
+        f"{dns.rdatatype.to_text(query.question[0].rdtype)} over {transport}"
+        for packet in packets
+        for transport, query in dns_queries_in(packet)
+    )
+
+
+class Capture:
+    """Collects a machine's IPv4 packets on one interface, or on all of them."""
+
+    def __init__(self, machine, interface=None):
+        with machine.network():
+            self._socket = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL))
+            if interface:
+                self._socket.bind((interface, ETH_P_ALL))
+        self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
+        self._socket.setblocking(False)
+
+    def read(self):
+        """Returns the packets that the machine has sent, and those that it has received."""
+        sent, received = [], []
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                packet, (_, protocol, direction, *_) = self._socket.recvfrom(65535)
+                if protocol == ETH_P_IP and direction == socket.PACKET_OUTGOING:
+                    sent.append(packet)
+                elif protocol == ETH_P_IP and direction == socket.PACKET_HOST:
+                    received.append(packet)
+        return sent, received
+
+
 class Observer:
     """Counts what one machine does, from its creation until stop(). The results are Counters."""
 
     def __init__(self, machine, clock, meter, disk):
         self._machine, self._clock, self._meter, self._disk = machine, clock, meter, disk
-        with machine.network():
-            self._capture = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL))
-        self._capture.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 28)
-        self._capture.setblocking(False)
+        self._capture = Capture(machine)
         disk.write_back()
         self._before = meter.read(), disk.written_bytes(), len(self._read_log(MAIL_LOG))
         self._events_before = len(self._read_log(MESHD_LOG))
@@ -91,34 +120,19 @@ class Observer:
             line.partition("[")[0].split()[-1] for line in self._read_log(MAIL_LOG)[lines_before:]
         )
         self.events = self._read_log(MESHD_LOG)[self._events_before :]
-        self._packets = self._read_packets()
+        sent, _ = self._capture.read()
         jobs, self.changes = (watcher.result() for watcher in self._watchers)
         self.cpu_seconds["meshd"] -= jobs.total()
         self.cpu_seconds.update(jobs)
         self._disk.write_back()
         self.written_bytes = self._disk.written_bytes() - written_before
         self.memory_mib = private_mib_by_program(self._machine)
+        self.queries = count_queries(sent)
 
     def _read_log(self, path):
         """A relay-only machine has no mail log."""
         log = Path(self._machine.path(path))
         return log.read_text().splitlines() if log.exists() else []
-
-    def _read_packets(self):
-        packets = []
-        with contextlib.suppress(BlockingIOError):
-            while True:
-                packet, (_, protocol, direction, *_) = self._capture.recvfrom(65535)
-                if protocol == ETH_P_IP and direction == socket.PACKET_OUTGOING:
-                    packets.append(packet)
-        return packets
-
-    def count_queries(self):
-        return collections.Counter(
-            f"{dns.rdatatype.to_text(query.question[0].rdtype)} over {transport}"
-            for packet in self._packets
-            for transport, query in dns_queries_in(packet)
-        )
 
     def _running_jobs(self):
         jobs = set()
@@ -168,7 +182,7 @@ def figures(role, observer, limits):
     yield figure("writes", "disk writes", observer.written_bytes * per_day / 1e6, "MB/day", changes)
     if "lines" in limits:
         yield sum_of("lines", "mail log", observer.log_lines, per_day, "lines/day")
-    yield sum_of("queries", "DNS queries", observer.count_queries(), per_day, "per day")
+    yield sum_of("queries", "DNS queries", observer.queries, per_day, "per day")
     yield sum_of("cpu", "CPU time", observer.cpu_seconds, per_hour, "s/hour")
     yield sum_of("memory", "memory", observer.memory_mib, 1, "MiB")
     # Any event makes checks frequent again, in which case the figures above are not steady-state.

@@ -5,6 +5,7 @@ Replaces the text between <!-- NAME --> and <!-- end -->. To do so without runni
 python3 -m tests.tools.bench.page
 """
 
+import collections
 import json
 import re
 from typing import NamedTuple
@@ -74,6 +75,17 @@ def _comparison(by_key):
     return _table(["Lower is better", *servers], rows)
 
 
+def _idle_cost(figures):
+    """Makes a table of the figures that are named "MACHINE: COST", with a column for each machine."""
+    rows, machines = collections.defaultdict(list), {}
+    for each in figures:
+        machine, _, cost = each.name.partition(": ")
+        if cost:
+            machines[machine] = None
+            rows[f"{cost[0].upper()}{cost[1:]} ({each.unit})"].append(number(each.value))
+    return _table(["Idle machine", *machines], [[title, *cells] for title, cells in rows.items()])
+
+
 def _misses(results, figures):
     lines = [
         f"- **{each.name}**: {each.measured} (target: {each.target or 'completes'}). "
@@ -111,10 +123,8 @@ def documents(results):
     blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
     if relay := results.get("relay"):
         blocks["comparison"] = f"{_comparison(by_key)}\n\n{relay.machine}"
-    if idle := results.get("idle"):
-        # The figures without a profile are not costs.
-        rows = [[each.name, each.measured] for each in idle.figures if each.profile]
-        blocks["idle_cost"] = f"{_table(['Measurement', 'Result'], rows)}\n\n{idle.machine}"
+    if pairs := results.get("quick_start"):
+        blocks["idle_cost"] = f"{_idle_cost(pairs.figures)}\n\n{pairs.machine}"
     if rows := [[each.name, each.measured] for each in figures if each.name.startswith(report.AFTER_SILENCE)]:
         blocks["silence"] = _table(["Measurement", "Result"], rows)
     texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
