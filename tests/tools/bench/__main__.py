@@ -13,6 +13,7 @@ from pathlib import Path
 from tests.support import sandbox
 from tests.support.build import SOURCE, Build
 from tests.tools.bench import (
+    backlog,
     cgroups,
     core,
     gossip,
@@ -31,6 +32,7 @@ SUITES = {
     "relay": relay,
     "idle": idle,
     "mail": mail,
+    "backlog": backlog,
     "gossip": gossip,
     "growth": growth,
     "view": view,

@@ -264,14 +264,15 @@ def run(options):
         note = f"serf: {report.number(getattr(serf, field))} {unit}"
         return Figure(name, getattr(ours, field), unit, note=note, **more)
 
-    def against_serf(name, field, unit, **more):
+    def against_serf(name, field, unit, at_most=1, **more):
         our, their = getattr(ours, field), getattr(serf, field)
         note = f"{report.number(our)} {unit} vs. {report.number(their)} {unit}"
         return Figure(
-            f"{name} vs. serf", report.ratio(our, their), report.RATIO, at_most=1, note=note, **more
+            f"{name} vs. serf", report.ratio(our, their), report.RATIO, at_most=at_most, note=note, **more
         )
 
-    yield figure("Propagation time, median", "median_spread_ms", "ms", at_most=30, is_timed=True)
+    yield figure("Propagation time, median", "median_spread_ms", "ms", is_timed=True)
+    yield against_serf("Median propagation time", "median_spread_ms", "ms", at_most=0.05, is_timed=True)
     yield figure("Propagation time, slowest", "slowest_spread_ms", "ms", is_timed=True)
     yield figure("Idle traffic per member", "idle_bytes_per_second", "B/s", at_most=250)
     own, jobs = map(report.number, (ours.own_cpu_percent, ours.idle_cpu_percent - ours.own_cpu_percent))

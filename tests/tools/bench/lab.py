@@ -187,6 +187,10 @@ class Lab(Community):
         directory = self[home].path("/var/home/marta/Maildir/new")
         return len(os.listdir(directory)) if os.path.exists(directory) else 0
 
+    def first_arrival(self, home):
+        """Returns the time.time() at which the oldest message in the mailbox arrived."""
+        return min(message.stat().st_ctime for message in self._mailbox(home))
+
     def take_mail(self, home, count, limit_seconds=60):
         """Waits for `count` messages and deletes them. Returns the time.time() of the last arrival."""
         if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.1) == math.inf:
@@ -201,9 +205,9 @@ class Lab(Community):
         """Like take_mail(), but fails if they do not arrive."""
         assert math.isfinite(self.take_mail(home, count)), f"{self.count_mail(home)} of {count} have arrived"
 
-    def count_queued(self, relay, home, queue=""):
+    def count_queued(self, relay, home, queue="", config=RELAY_CONFIG):
         """Counts a relay's messages for a home: all, or those in one of Postfix's queues."""
-        listing = self[relay].run("postqueue", "-c", RELAY_CONFIG, "-j").splitlines()
+        listing = self[relay].run("postqueue", "-c", config, "-j").splitlines()
         return sum(f'"queue_name": "{queue}' in line and f"@{home}.example" in line for line in listing)
 
     def count_sessions(self, home):

@@ -236,7 +236,6 @@ def drain(lab):
         f"Draining {sized(lab, QUEUED):,} messages ({ROUND_TRIP_MS} ms round trip, another home stalled)",
         count / seconds,
         "per second",
-        at_least=30,
         profile=f"{number(first_seconds)} s until the first arrives; "
         f"then {number(count / (seconds - first_seconds))} per second",
         is_timed=True,

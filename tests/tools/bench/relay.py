@@ -101,6 +101,12 @@ def compared(name, sides, unit, **more):
     return Figure(name, sides[OURS], unit, note="; ".join(others), sides=sides, **more)
 
 
+def against(peer, name, sides, at_most):
+    """Returns our relay's time as a multiple of a peer's."""
+    share = ratio(sides[OURS], sides[peer])
+    return Figure(f"{name}, vs. {peer}", share, RATIO, at_most=at_most, is_timed=True)
+
+
 def cpu_time(lab):
     """Reports the mean over all rounds, in which the relays take turns."""
     batch, rounds = (20, 2) if lab.is_quick else (BATCH, ROUNDS)
@@ -164,7 +170,8 @@ def wait(lab):
     medians = {name: statistics.median(steps[name] for steps in waits[OURS]) for name in waits[OURS][0]}
     parts = profile(collections.Counter(medians))
     name = "Time until accepted, no network delay"
-    yield compared(name, sides, "ms", at_most=40, profile=parts, key="wait", is_timed=True)
+    yield compared(name, sides, "ms", profile=parts, key="wait", is_timed=True)
+    yield against(EXIM, name, sides, at_most=1)
     slowest = max(ms for server, ms in sides.items() if server != OURS)
     yield Figure(f"{name}: slowest other relay", slowest, "ms", at_most=40, is_timed=True)
 
@@ -193,11 +200,12 @@ def distance(lab):
             accepted[server], delivered[server] = map(statistics.median, zip(*samples))
     assert peers.has_only_cut_through(lab["exim"])
     link = f"{ROUND_TRIP_MS} ms round trip"
-    yield compared(f"Time until accepted, {link}", accepted, "ms", at_most=150, key="accepted", is_timed=True)
+    name = f"Time until accepted, {link}"
+    yield compared(name, accepted, "ms", key="accepted", is_timed=True)
+    yield against(EXIM, name, accepted, at_most=0.3)
     name, fastest = f"Time until in the mailbox, {link}", min(delivered[peer] for peer in PEERS)
     yield compared(name, delivered, "ms", at_most=fastest, key="delivered", is_timed=True)
-    share = ratio(delivered[OURS], delivered[REUSING])
-    yield Figure(f"{name}, vs. {REUSING}", share, RATIO, at_most=0.8, is_timed=True)
+    yield against(REUSING, name, delivered, at_most=0.8)
     for until, ms in (("accepted", cold_accepted), ("in the mailbox", cold_delivered)):
         yield Figure(f"{AFTER_SILENCE}: time until {until} without a link, {link}", ms, "ms", is_timed=True)
 
