@@ -175,6 +175,8 @@ def the_claim_becomes_a_route(community):
     community.wait_for_status("eva", "mail is arriving")
     community.mail.deliver(*[f"marta@{EVA}"] * 4)
     show_route(community, EVA, "eva")
+    route = rf"{EVA} +eva +active +\[{community['eva'].vpn}\]"
+    assert re.search(route, community.show("rosa", "meshctl route list"))
     wait_until("`meshctl members` counts a delivery", lambda: community.delivering_relays("eva"))
     community.wait_for_relays("eva", ["paz", "rosa"])  # ana relays too, but is not her friend
 
