@@ -47,7 +47,8 @@ class Machine:
         self.name, self.host = name, host
         self.directory = tempfile.mkdtemp(prefix=f"{name}-", dir=sandbox.SCRATCH)
         os.chmod(self.directory, 0o755)
-        holder = subprocess.Popen(["unshare", "--net", "--mount", "--uts", "sleep", "infinity"], cwd="/")
+        argv = ["unshare", "--net", "--mount", "--uts", "sleep", "infinity"]
+        holder = subprocess.Popen(argv, cwd="/", start_new_session=True)  # survives Ctrl-C in the demo
         self._holder, self.pid = holder, holder.pid  # keeps the namespaces alive
         sandbox.wait_until(f"{name} has its namespaces", self._has_namespaces, interval=0.01)
         self.run(f"{SCRIPTS}/boot.sh", self.directory, host)

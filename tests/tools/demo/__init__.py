@@ -3,6 +3,8 @@
 
 full.py          five members in network namespaces: the story in tests/e2e/scenario.py
 narrator.py      the screen and the transcript
+prompt.py        --play, in every mode. It drives a Lab: full_lab.py or loopback_lab.py
+sender.py        the external sender's messages
 
 Without namespaces, three members share the loopback interface:
 
@@ -12,5 +14,6 @@ agents.py        the members' agents, which need no privileges
 servers.py       adds Postfix, the name servers and a sender
 footprint.py     what the servers need outside the demo's directory, and its removal
 processes.py     daemons that never outlive the demo
+bin/             keeps meshctl and systemctl at the prompt away from the host's services
 loopback_vpn.c   the substitute for a VPN and public addresses
 """

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The full demo: narrates tests/e2e/scenario.py. dev/demo documents the options."""
+"""The full demo: narrates tests/e2e/scenario.py, or offers the prompt. dev/demo documents the options."""
 
 import argparse
 import collections
-import re
+import os
+import signal
+import sys
 import time
 
 from tests.e2e import scenario
@@ -13,6 +15,8 @@ from tests.support.build import SOURCE, Build
 from tests.support.community import Community
 from tests.support.world import NET
 from tests.tools.demo import narrator
+from tests.tools.demo.full_lab import FullLab, label_addresses
+from tests.tools.demo.prompt import INVITATION, Prompt
 
 INTRODUCTION = """Five people share a VPN. Each runs meshd, which passes signed news from friend to friend
 (gossip), and controls it with meshctl. luz and eva have mail servers at home. ana, rosa and paz run relays:
@@ -23,14 +27,6 @@ TRANSCRIPT_HEADER = """\
 
 This is everything that the full demo shows, recorded by `dev/demo --transcript`.
 """
-
-
-def label_addresses(community, output):
-    """Names the owner of each address in an answer from dig or in a Postfix route."""
-    for name, machine in community.members.items():
-        output = re.sub(rf"(?m)^{re.escape(machine.public)}$", rf"\g<0>  <- {name}", output)
-        output = re.sub(rf"mesh:\[{re.escape(machine.vpn)}\]:\d+", rf"\g<0>  <- {name}'s VPN address", output)
-    return output.expandtabs()
 
 
 def show_deliveries(screen, mail):
@@ -59,27 +55,39 @@ def take_pictures(luz):
             browser.screenshot(SOURCE / directory / "status-page.png")
 
 
-def play(community, sandbox_pid, enter):
-    """Leaves the community running until Ctrl-C."""
-    others = ", ".join(name for name in community.members if name != "luz")
-    shell = f"nsenter -t {sandbox_pid} -m -p {sandbox.SCRATCH}/at-luz"
-    print("\nThe community is still running. For a shell on luz, open another terminal and run", end="")
-    print(f":\n  {enter} {shell}" if enter else f" as root:\n  {shell}")
-    print(f"The other machines are {others}, external and registrar.")
-    print("Press Ctrl-C to stop.")
-    while True:
-        time.sleep(3600)
+def is_in_foreground():
+    try:
+        return os.tcgetpgrp(sys.stdin.fileno()) == os.getpgrp()
+    except OSError:  # not our terminal
+        return False
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True, type=Build)
-    parser.add_argument("--enter", help="the command that enters the demo's container")
-    for flag in ("--play", "--bridge", "--pictures", "--transcript"):
-        parser.add_argument(flag, action="store_true")
-    options = parser.parse_args()
+def take_terminal():
+    """Moves the foreground to a process group inside the sandbox.
 
+    Otherwise, Ctrl-C in a command would destroy the sandbox, and a nested shell could not hand the terminal
+    back. The user's shell doesn't know this group, so Ctrl-Z must not stop it.
+    """
+    signal.signal(signal.SIGTSTP, signal.SIG_IGN)
+    signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+    os.setpgid(0, 0)
+    os.tcsetpgrp(sys.stdin.fileno(), os.getpid())
+
+
+def play(options):
+    has_terminal = is_in_foreground()
+    outer_network = os.open("/proc/self/ns/net", os.O_RDONLY)
     sandbox_pid = sandbox.enter()
+    if has_terminal:
+        take_terminal()
+    sys.stdout.reconfigure(line_buffering=True)
+    lab = FullLab(Community(options.build, options.vpn), sandbox_pid, outer_network, options.enter)
+    lab.set_up()
+    Prompt(lab).run()
+
+
+def tell(options):
+    sandbox.enter()
     began = time.monotonic()
     screen = narrator.Narrator()
     screen.say(INTRODUCTION)
@@ -87,7 +95,7 @@ def main():
     def on_show(name, line, output):
         screen.command(name, line, label_addresses(community, output))
 
-    community = Community(options.build, "bridge" if options.bridge else "tinc")
+    community = Community(options.build, options.vpn)
     community.on_show = on_show
     screen.perform(scenario.DEMO_CHAPTERS, community)
     show_deliveries(screen, community.mail)
@@ -96,9 +104,19 @@ def main():
         (SOURCE / "doc/demo.md").write_text(TRANSCRIPT_HEADER + screen.markdown, "utf-8")
     if options.pictures:
         take_pictures(community["luz"])
-    if options.play:
-        play(community, sandbox_pid, options.enter)
-    print("To set up your own server, see doc/getting-started.md. To explore, run this again with --play.")
+    print(f"To set up your own server, see doc/getting-started.md.\n{INVITATION}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", required=True, type=Build)
+    parser.add_argument("--enter", help="the command that enters the demo's container")
+    parser.add_argument("--bridge", dest="vpn", action="store_const", const="bridge", default="tinc")
+    for flag in ("--play", "--pictures", "--transcript"):
+        parser.add_argument(flag, action="store_true")
+    options = parser.parse_args()
+    run = play if options.play else tell
+    run(options)
 
 
 if __name__ == "__main__":

@@ -48,6 +48,13 @@ class Narrator:
                 step(community)
 
 
+class Silence:
+    """Replaces the Narrator while --play sets up the community."""
+
+    def command(self, name, line, output=""):
+        pass
+
+
 def run(main, diagnostics=lambda: ""):
     """Calls `main`. If it fails, exits with the diagnostics, the error and its location."""
     try:

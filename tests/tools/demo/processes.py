@@ -44,6 +44,16 @@ class Daemons:
             if process.poll() is not None:
                 raise ChildProcessError(f"{log.parent.name}'s {log.stem} exited ({process.returncode})")
 
+    def forget_exited(self):
+        """Cleans up after the daemons that have exited on their own, so that check() passes."""
+        for log, process in list(self._running.items()):
+            if process.poll() is not None:
+                self.kill(log)
+
+    def is_running(self, log):
+        self.forget_exited()
+        return log in self._running
+
     def kill(self, log):
         process = self._running.pop(log)
         with contextlib.suppress(ProcessLookupError):

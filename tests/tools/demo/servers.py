@@ -4,19 +4,17 @@
 The name servers, dig and the sender run without loopback_vpn.c, so they use the kernel's addresses and ports.
 """
 
-import contextlib
 import mailbox
 import shutil
 import smtplib
 
 from tests.support import sandbox
-from tests.tools.demo import footprint
+from tests.tools.demo import footprint, sender
 from tests.tools.demo.agents import MEMBERS, Agents
 
 MACHINES = {"registrar": 2, "resolver": 3, "external": 4, **MEMBERS}  # the last byte of their addresses
 RELAYS = ("ana", "rosa")
 POOL = "mx.libre.example"
-SENDER, RECIPIENT = "nico@outside.example", "marta@luz.example"
 SMTP_PORT, TRANSFER_PORT, DNS_PORT = 20025, 20042, 20053  # the kernel's ports for 25, 42 and 53
 HOME_PORT = 26
 
@@ -41,9 +39,10 @@ alias_maps =
 smtpd_peername_lookup = no
 smtpd_upstream_proxy_protocol = haproxy
 default_transport = error
-virtual_mailbox_domains = luz.example
+virtual_mailbox_domains = luz.example tienda.example
 virtual_mailbox_base = {directory}/mail
-virtual_mailbox_maps = inline:{{marta@luz.example=marta/, postmaster@luz.example=postmaster/}}
+virtual_mailbox_maps = inline:{{marta@luz.example=marta/, postmaster@luz.example=postmaster/,
+    marta@tienda.example=marta/, postmaster@tienda.example=postmaster/}}
 virtual_uid_maps = static:65534
 virtual_gid_maps = static:65534
 """
@@ -101,7 +100,7 @@ DIG = f"dig -r -b {_kernel_address('external')} -p {DNS_PORT} @{_kernel_address(
 class Servers(Agents):
     """luz is a home, ana and rosa are relays, and ana publishes the pool."""
 
-    shell_functions = Agents.shell_functions + f'dig() {{ env -u LD_PRELOAD {DIG} "$@"; }}\n'
+    shell_functions = f'dig() {{ env -u LD_PRELOAD {DIG} "$@"; }}\n'
 
     def __init__(self, build, directory, screen):
         super().__init__(build, directory, screen)
@@ -141,13 +140,10 @@ class Servers(Agents):
             cd queue
             install -d -o postfix ../data active bounce defer deferred incoming maildrop private public""",
         )
-        self.start_home()
+        self._start_postfix("luz", "postfix", directory, "$(postconf -dh daemon_directory)/master -s")
         self.init("luz", f"--public-address '' --home '{address} {HOME_PORT} proxy'")
         key = self.sh("luz", "meshctl key").split()[2]
         self.mx = f"{key[:16]}.{POOL}"
-
-    def start_home(self):
-        self._start_postfix("luz", self.directory / "luz", "$(postconf -dh daemon_directory)/master -s")
 
     def _set_up_relay(self, name, options=""):
         """Replaces `meshctl setup relay`, which needs systemd and all of port 25."""
@@ -165,23 +161,23 @@ class Servers(Agents):
             postconf -c {config} -e {POSTFIX_ON_LOOPBACK}
             sed -i 's/^25\t.*/{self.vpn_address(name)}:&\n{public_address(name)}:&/' {config}/master.cf""",
         )
-        self._start_postfix(name, config, f'sh "$MESHD_SHARE/instance/run.sh" {name}')
+        self._start_postfix(name, "relay", config, f'sh "$MESHD_SHARE/instance/run.sh" {name}')
 
-    def _start_postfix(self, name, config, line):
-        log = self.log(name, "postfix")
+    def _start_postfix(self, name, daemon, config, line):
+        log = self.log(name, daemon)
         sandbox.write(log, "")
         shutil.chown(log, "postfix")  # postlogd reopens it
-        self.start(name, "postfix", f"env -C {config} MAIL_CONFIG={config} {line}")
-        self.wait(name, "cat postfix.log", "daemon started")
+        self.start(name, daemon, f"env -C {config} MAIL_CONFIG={config} {line}", "daemon started")
 
     # --- DNS ---
 
     def _start_name_servers(self):
         zones = {
             ".": f"example NS ns.example.\nns.example A {public_address('registrar')}",
-            "example.": f"luz NS ns\nlibre NS ns\nns A {public_address('registrar')}",
+            "example.": f"luz NS ns\ntienda NS ns\nlibre NS ns\nns A {public_address('registrar')}",
             "libre.example.": f"mx NS ana.mx\nana.mx A {public_address('ana')}",
             "luz.example.": f"@ MX 10 {self.mx}.",
+            "tienda.example.": f"@ MX 10 {self.mx}.",  # for a `domain add` at the prompt
         }
         registrar_conf = f"{NSD_CONF}    ip-address: {_kernel_address('registrar')}\n"
         for zone, records in zones.items():
@@ -196,24 +192,23 @@ class Servers(Agents):
         sandbox.write(self.directory / name / f"{program}.conf", config)
         self.start(name, program, f"env -u LD_PRELOAD {program} -d -c {program}.conf")
 
+    def ask_name_server(self, name, host):
+        """Returns the sorted addresses that a machine's name server lists for a host, one per line."""
+        dig = f"env -u LD_PRELOAD dig -r +short -p {DNS_PORT} @{_kernel_address(name)}"
+        return self.sh("external", f"{dig} {host} | sort")
+
     # --- mail ---
 
-    def send(self, relay, recipient=RECIPIENT):
-        """Sends one message from the external machine. Shows and returns the relay's last reply."""
+    def connect(self, relay):
+        """Returns an SMTP connection from the external machine to a relay."""
         source = (_kernel_address("external"), 0)
-        client = smtplib.SMTP(
-            _kernel_address(relay), SMTP_PORT, "outside.example", sandbox.WAIT_SECONDS, source
-        )
-        with contextlib.closing(client):
-            client.ehlo()
-            client.mail(SENDER)
-            code, text = client.rcpt(recipient)
-            if code == 250:
-                code, text = client.data(f"From: {SENDER}\nSubject: {self.sent + 1}\n\nHello!\n")
-            client.quit()
-        if code == 250:
+        return smtplib.SMTP(_kernel_address(relay), SMTP_PORT, sender.HOST, sandbox.WAIT_SECONDS, source)
+
+    def send(self, relay, recipient=sender.RECIPIENT):
+        """Sends one message from the external machine. Shows and returns the relay's last reply."""
+        reply = sender.submit(self.connect(relay), sender.compose(recipient, str(self.sent + 1)))
+        if reply.startswith("250 "):
             self.sent += 1
-        reply = f"{code} {text.decode()}"
         self.screen.quote(f"external -> {relay}: message for {recipient}")
         self.screen.quote(f"    {reply}")
         return reply

@@ -68,6 +68,7 @@ def the_claim_becomes_a_route(servers):
     """luz's MX record names her key, which proves the claim. Each relay's meshd adds a Postfix route to her
     VPN address."""
     servers.show("external", "dig +short MX luz.example", f"10 {servers.mx}")
+    servers.show("ana", "meshctl route list", rf"luz\.example +luz .*{servers.vpn_address('luz')}")
     for relay in RELAYS:
         table = f"lmdb:/var/lib/meshd/{relay}/tables/transport"
         route = rf"mesh:\[{servers.vpn_address('luz')}\]"
@@ -113,7 +114,7 @@ def the_relays_queue_mail(servers):
 
 def the_relays_flush_their_queues(servers):
     """luz's Postfix restarts. The relays learn that she is back, and flush their queues."""
-    servers.start_home()
+    servers.start_again("luz", "postfix")
     _show_mailbox(servers, 8)  # times out before Postfix's own first retry, which takes five minutes
     servers.show("luz", "meshctl status", "OK: mail is arriving", "delivered 4 queued messages")
 
@@ -122,7 +123,7 @@ def a_dead_relay_leaves_dns(servers):
     """Both relays are in DNS when rosa's Postfix is killed. The news spreads by gossip, and the name server
     withdraws her address. Mail keeps arriving through ana."""
     _show_dns(servers, *RELAYS)
-    servers.kill("rosa", "postfix")
+    servers.kill("rosa", "relay")
     _show_dns(servers, "ana")
     servers.show("luz", "meshctl status", r"ana +OK +yes .* 4 \(50%\)", r"rosa +failing +no .* 4 \(50%\)")
     _send_two_through(servers, "ana")
@@ -135,6 +136,18 @@ def no_mail_was_lost(servers):
     assert arrived == list(range(1, servers.sent + 1)), arrived
     servers.screen.quote(f"{servers.sent} sent, {len(arrived)} arrived")
 
+
+# --- for --play ---
+
+
+def _every_status_is_ok(servers):
+    for name in MEMBERS:
+        servers.wait(name, "meshctl status", r"\AOK: ")
+
+
+# A claim would only make luz's status critical in the quick demo, which has no mail server.
+QUICK_SET_UP = (three_members_start, friends_exchange_keys)
+MAIL_SET_UP = (*QUICK_SET_UP, a_claim_spreads, the_relays_enter_dns, _every_status_is_ok)
 
 _OPENING = {"Friends exchange keys": (three_members_start, friends_exchange_keys, a_claim_spreads)}
 QUICK_CHAPTERS = {**_OPENING, "Gossip catches up after an outage": (the_mesh_splits, the_mesh_heals)}
