@@ -17,7 +17,9 @@ def test_two_agents_connect_when_started_as_init_suggests(build):
     recipe = recipe.replace("$PWD/build/dev", str(build.directory))
     log = f"{sandbox.SCRATCH}/output"  # the agents would keep a pipe open
     sandbox.show_logs_on_failure(log)
-    sandbox.run("bash", "-ec", f"exec &>{log}\n{recipe}", env={**os.environ, "TMPDIR": sandbox.SCRATCH})
+    unprivileged = ("setpriv", "--bounding-set=-all", "--no-new-privs")  # less than a default container has
+    environment = {**os.environ, "TMPDIR": sandbox.SCRATCH}
+    sandbox.run(*unprivileged, "bash", "-ec", f"exec &>{log}\n{recipe}", env=environment)
 
     (prefix,) = Path(sandbox.SCRATCH).glob("tmp.*/1")
     suggested = re.search(r"^  (meshd .*)", sandbox.read(log), re.M)[1]
