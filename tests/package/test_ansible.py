@@ -177,17 +177,18 @@ def wait_until_relayed(lab, relay):
     wait_until("it arrives", lambda: any(recipient in each.text for each in mailbox_messages(lab["home"])))
 
 
+def test_a_blocked_port_fails_with_the_reason(lab):
+    """The first run to get this far sends the test alert, which makes the exit try its port 25."""
+    lab["vps"].run("nft", "-f", "-", input=BLOCK_PORT_25)
+    assert "vps cannot reach port 25" in lab.play(succeeds=False)
+    lab["vps"].sh("nft delete table ip provider")
+
+
 def test_an_unreachable_exit_fails_with_the_status(lab):
     lab["vps"].run("nft", "-f", "-", input=BLOCK_SUBMISSION)
     status, found, _ = lab.play(succeeds=False).partition("Fix the problem shown above")
     assert found and "connection refused" in status.rpartition('"stderr": ')[2]
     lab["vps"].sh("nft delete table inet firewall")
-
-
-def test_a_blocked_port_fails_with_the_reason(lab):
-    lab["vps"].run("nft", "-f", "-", input=BLOCK_PORT_25)
-    assert "vps cannot reach port 25" in lab.play(succeeds=False)
-    lab["vps"].sh("nft delete table ip provider")
 
 
 def test_says_to_wait_for_the_old_spf_record(lab):
