@@ -40,12 +40,15 @@ def test_users_see_the_idle_cost_of_the_quick_start_beside_stock_postfix():
         Figure("Stock Postfix: CPU time", 0.06, "s/hour"),
         Figure("Home: processes", 1200, "per hour", at_most=1000),
         Figure("Home: CPU time", 9.5, "s/hour"),
+        Figure("Stock Postfix: mail log", 0, "lines/day"),
+        Figure("Home: mail log", 0, "lines/day", is_void=True),
     ]
     on_a_bridge = page.Result([Figure("Idle home: CPU time", 3.25, "s/hour", profile="meshd 3.25")], [], "")
     texts = page.documents({"quick_start": page.Result(figures, [], "Measured today."), "idle": on_a_bridge})
     summary = texts[page.SUMMARY_PAGE]
     assert "| Idle machine | Stock Postfix | Home |" in summary and "3.25" not in summary
-    assert "| Processes (per hour) | 1 | 1,200 |\n| CPU time (s/hour) | 0.06 | 9.5 |\n\nMeasured" in summary
+    assert "| Processes (per hour) | 1 | 1,200 |\n| CPU time (s/hour) | 0.06 | 9.5 |" in summary
+    assert "| Mail log (lines/day) | 0 | not measured |\n\nMeasured today." in summary
 
 
 def test_a_ratio_agrees_with_the_printed_figures():

@@ -82,7 +82,8 @@ def _idle_cost(figures):
         machine, _, cost = each.name.partition(": ")
         if cost:
             machines[machine] = None
-            rows[f"{cost[0].upper()}{cost[1:]} ({each.unit})"].append(number(each.value))
+            cell = each.measured if each.is_void else number(each.value)
+            rows[f"{cost[0].upper()}{cost[1:]} ({each.unit})"].append(cell)
     return _table(["Idle machine", *machines], [[title, *cells] for title, cells in rows.items()])
 
 

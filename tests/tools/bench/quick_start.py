@@ -23,7 +23,7 @@ from tests.tools.bench.idle import DAY, DNS_PORT, HOUR, MINUTE, Capture, count_q
 from tests.tools.bench.report import Figure, profile
 from tests.tools.bench.usage import private_mib
 
-SETTLING_MINUTES, QUICK_MINUTES = 16, 1  # --quick is too short to reach steady state
+SETTLING_MINUTES, QUICK_MINUTES = 20, 1  # --quick is too short to reach steady state
 VPNS = {"tinc": "tinc", "wireguard": "WireGuard"}  # by the value of --vpn
 PROCESSES_MAX = {"Home": 1000, "VPS": 1800}  # per hour
 EXTRA_PROCESSES = {"tinc": 0, "wireguard": 400}
@@ -195,7 +195,10 @@ def figures(title, observer, processes_max=None, lines_max=None):
     yield sum_of("processes", observer.processes, per_hour, "per hour", processes_max)
     yield sum_of("CPU time", observer.cpu_seconds, per_hour, "s/hour")
     yield sum_of("memory", observer.memory_mib, 1, "MiB")
-    yield sum_of("mail log", observer.log_lines, per_day, "lines/day", lines_max)
+    if observer.seconds >= HOUR:
+        yield sum_of("mail log", observer.log_lines, per_day, "lines/day", lines_max)
+    else:  # the hourly probe would count more than once or not at all
+        yield Figure(f"{title}: mail log", 0, "lines/day", at_most=lines_max, is_void=True)
     yield Figure(f"{title}: disk writes", observer.written_bytes * per_day / 1e6, "MB/day")
     yield sum_of("network traffic", observer.traffic, per_day / 1e6, "MB/day")
     yield sum_of("DNS queries", observer.queries, per_day, "per day")

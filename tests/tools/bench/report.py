@@ -23,7 +23,7 @@ class Figure(NamedTuple):
     sides: dict = None  # each compared program's value
     is_timed: bool = False  # wall-clock time, meaningless on a busy machine
     varies_by_machine: bool = False  # a ratio whose two sides scale differently with the hardware
-    is_void: bool = False  # discarded because the machine was busy
+    is_void: bool = False  # discarded because the machine was busy or the run too short
 
     @property
     def is_missed(self):
