@@ -256,7 +256,7 @@ def assert_expected_verdicts(community, name, path, refused):
 def replies(community):
     """{path: {home: {kind: replies}}}, while the homes are up. Nothing is queued or quarantined then."""
     replies = {path: send_all(community, path, send_with_retries) for path in ("direct", "relayed")}
-    assert not re.search(rf"to=<{RECIPIENT}>, relay=", community["ana"].read(RELAY_LOG))
+    assert not re.search(rf": to=<{RECIPIENT}>, relay=", community["ana"].read(RELAY_LOG))
     assert not any(map(community.quarantine, HOMES))
     return replies
 
