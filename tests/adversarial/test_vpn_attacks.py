@@ -127,12 +127,15 @@ def test_invented_node_creates_no_file(community, files_during_attack):
 
 
 def wait_for_cut(community):
+    """Each skip also drops eva's session, so other diagnoses come and go until she is fully back."""
+
     def is_reported():
-        problems = [each for each in community.findings("luz") if each["needs_action"]]
-        assert [(each["code"], each.get("count")) for each in problems] == [
-            ("relays_not_connected", 2)
-        ], problems
-        return community.status("luz")["state"] == "failing"
+        status = community.status("luz")
+        diagnosis = status["domains"][0]["diagnosis"] or {}
+        cause = [diagnosis.get(field) for field in ("code", "count", "detail")]
+        assert cause == ["relays_not_connected", 2, "others_remain"], diagnosis
+        assert not any(each["needs_action"] for each in status["warnings"]), status["warnings"]
+        return status["state"] == "failing"
 
     wait_until("the cut is luz's only problem", is_reported, SECONDS, interval=1)
 
