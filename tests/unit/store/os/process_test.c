@@ -5,12 +5,14 @@
 #include "tests/unit/support/unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/select.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -172,13 +174,37 @@ static void a_failed_start_can_be_canceled(void **state)
 	start_and_cancel((const char *const[]){"/nonexistent", NULL});
 }
 
+static unsigned count_open_files(void)
+{
+	unsigned count = 0;
+
+	for (int fd = 0; fd < FD_SETSIZE; fd++)
+		count += fcntl(fd, F_GETFD) >= 0;
+	return count;
+}
+
+/* The VPN monitor does this every ten seconds, so it must not leak. */
+static void reading_returns_only_stdout_and_leaves_nothing_behind(void **state)
+{
+	unsigned open_before = count_open_files();
+	char *output = process_read((const char *const[]){"sh", "-c", "echo out; echo error >&2", NULL});
+
+	(void)state;
+	assert_string_equal(output, "out\n");
+	free(output);
+	free(process_read((const char *const[]){"/nonexistent", NULL}));
+	assert_int_equal(count_open_files(), open_before);
+	assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {T(runs_without_pidfd_open),
 	        T(handles_data_larger_than_pipe_buffer), T(output_limit_stops_an_endless_writer),
 	        T(failure_sets_message), T(a_missing_program_is_not_started), T(the_environment_is_replaced),
 	        T(a_timeout_kills_the_whole_group), T(a_grandchild_does_not_outlive_the_child),
-	        T(cancel_waits_for_the_child), T(a_failed_start_can_be_canceled)};
+	        T(cancel_waits_for_the_child), T(a_failed_start_can_be_canceled),
+	        T(reading_returns_only_stdout_and_leaves_nothing_behind)};
 
 	return cmocka_run_group_tests(tests, deny_pidfd_open, NULL);
 }
