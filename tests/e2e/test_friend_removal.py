@@ -17,6 +17,8 @@ from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK
 
+CANARY = f"mesh-canary+queue@{LUZ}"
+
 
 def set_mx(community, *relays):
     host = community.status("luz")["mx_label"]
@@ -30,6 +32,16 @@ def reply_of_ana(community):
 
 def wait_until_ana_defers(community):
     wait_until("ana defers new mail", lambda: reply_of_ana(community)[0] == "4", SECONDS, interval=1)
+
+
+def stop_ingress_during_a_canary(community):
+    """Stops luz's ingress between a canary's RCPT and DATA, which leaves the canary in ana's queue."""
+    luz = community["luz"]
+    with smtp.Session(community.member("luz", "ana")["vpn_address"], machine=luz) as session:
+        for line in f"EHLO {smtp.HELO_NAME}", "MAIL FROM:<>", f"RCPT TO:<{CANARY}>":
+            assert session.command(line).startswith("250")
+        luz.sh(f"systemctl stop {INGRESS}")
+        assert session.command("DATA").startswith("354") and session.command(".").startswith("250")
 
 
 def queued_at_ana(community):
@@ -81,7 +93,7 @@ class Scenario:
         return community[name].sh(line, check=False).strip() != "0"
 
     def test_mutual_removal_while_home_is_down(self, community):
-        community["luz"].sh(f"systemctl stop {INGRESS}")
+        stop_ingress_during_a_canary(community)
         queue_at(community, "ana", 3)
         output = community.run("luz", "meshctl friend remove ana")
         assert "still points to ana" in output and "meshctl dns" in output
@@ -92,7 +104,9 @@ class Scenario:
 
     def test_the_queued_mail_arrives_after_restarts(self, community):
         community["ana"].sh(f"systemctl restart {self.unit} meshd@{NET}")
-        assert "3" in community.wait_for_finding("ana", "former_friend_away")["text"]
+        text = community.wait_for_finding("ana", "former_friend_away")["text"]
+        canaries = community.queue("ana").count(CANARY)  # luz's meshd may have added one of its own
+        assert canaries > 0 and f"has {3 + canaries} messages queued" in text
         assert reply_of_ana(community)[0] == "4"
         community["luz"].sh(f"systemctl restart {self.unit} meshd@{NET} {INGRESS}")
         wait_until_delivered(community, 3)
