@@ -51,6 +51,9 @@ class TestPostfixQueue:
     def message(self, **recipient):
         return json.dumps({**self.MESSAGE, "recipients": [recipient]})
 
+    def queued_at(self, time):
+        return {**self.MESSAGE, "queue_id": f"A{time}", "arrival_time": time}
+
     @pytest.mark.parametrize("version", ["3.7", "3.11"])
     def test_counts_recipients_per_domain(self, read, version):
         refused = "connect to 10.66.0.22[10.66.0.22]:25: Connection refused"
@@ -106,13 +109,13 @@ class TestPostfixQueue:
         ],
     )
     def test_policy_deferrals_are_not_mixed_with_a_dead_domain(self, read, reply, is_policy):
-        def message(time, reason):
+        def message(queue_id, time, reason):
             to = {"address": "b@far.test", "delay_reason": f"outbound: {reason}"}
-            return json.dumps(
-                {**self.MESSAGE, "arrival_time": time, "sender": "a@luz.test", "recipients": [to]}
-            )
+            fields = {"queue_id": queue_id, "arrival_time": time, "sender": "a@luz.test", "recipients": [to]}
+            return json.dumps(self.MESSAGE | fields)
 
-        (stats,) = read(message(9, f"host x[y] {reply}") + message(1, "connect to z: refused"), "outbound")
+        text = message("A", 9, f"host x[y] {reply}") + message("B", 1, "connect to z: refused")
+        (stats,) = read(text, "outbound")
         found = stats.get("policy_count"), stats.get("policy_oldest_s"), reply in stats["reason"]
         assert found == ((1, 9, True) if is_policy else (None, None, False))
 
@@ -132,7 +135,7 @@ class TestPostfixQueue:
         said = "host 127.0.0.25[127.0.0.25] said: 451 {} (in reply to RCPT TO command)".format
         outage, limit = "4.4.1 Exit vps: timeout", "4.0.0 Exit vps: 450 said: 451 4.4.1 Limit"
         text = "\n".join(
-            json.dumps({**self.MESSAGE, "arrival_time": time, "recipients": [to, to]})
+            json.dumps({**self.queued_at(time), "recipients": [to, to]})
             for time, reply in enumerate([limit, outage, outage], 1)
             for to in [{"address": "b@far.test", "delay_reason": said(reply)}]
         )
@@ -143,7 +146,7 @@ class TestPostfixQueue:
     def test_home_queue_reports_cause_of_newest_failure(self, read):
         refused = {"delay_reason": "connect to filter: Connection refused"}
         text = "\n".join(
-            json.dumps({**self.MESSAGE, "queue_name": queue, "arrival_time": time, "recipients": [to]})
+            json.dumps({**self.queued_at(time), "queue_name": queue, "recipients": [to]})
             for queue, time, to in (
                 ("deferred", 2, {"address": "a@luz.test", **refused}),
                 ("deferred", 3, {"address": "root@luz.test", **refused}),
@@ -164,6 +167,16 @@ class TestPostfixQueue:
             "53A5B56",
             "A46DF5E",
         ]
+
+    @pytest.mark.parametrize("output", ["stats", "outbound", "home", "home-outbound", "messages"])
+    def test_counts_a_message_once_if_it_moves_during_the_listing(self, read, output):
+        """postqueue(1): "some messages may appear more than once"."""
+        recipients = [{"address": f"b@{to}", "delay_reason": "refused"} for to in ("sol.test", "far.test")]
+        active, deferred = (
+            json.dumps(self.MESSAGE | {"queue_name": name, "sender": "a@luz.test", "recipients": recipients})
+            for name in ("active", "deferred")
+        )
+        assert read(active + deferred, output) == read(active, output) != read("", output)
 
     def test_reads_an_empty_queue(self, read):
         assert read("") == []
