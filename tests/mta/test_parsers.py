@@ -171,12 +171,14 @@ class TestPostfixQueue:
     @pytest.mark.parametrize("output", ["stats", "outbound", "home", "home-outbound", "messages"])
     def test_counts_a_message_once_if_it_moves_during_the_listing(self, read, output):
         """postqueue(1): "some messages may appear more than once"."""
-        recipients = [{"address": f"b@{to}", "delay_reason": "refused"} for to in ("sol.test", "far.test")]
-        active, deferred = (
-            json.dumps(self.MESSAGE | {"queue_name": name, "sender": "a@luz.test", "recipients": recipients})
-            for name in ("active", "deferred")
-        )
-        assert read(active + deferred, output) == read(active, output) != read("", output)
+
+        def message(queue, **reason):
+            recipients = [{"address": to, **reason} for to in ("b@sol.test", "b@far.test")]
+            fields = {"queue_name": queue, "sender": "a@luz.test", "recipients": recipients}
+            return json.dumps(self.MESSAGE | fields)
+
+        active, deferred = message("active"), message("deferred", delay_reason="refused")
+        assert read(active + deferred, output) == read(deferred, output) != read("", output)
 
     def test_reads_an_empty_queue(self, read):
         assert read("") == []
