@@ -21,6 +21,7 @@ void print_listing_lines(FILE *out, const json_t *view);
 
 /*
  * Returns the state to show for a "relay_paths" entry. A relay that is down is "broken" even if its last
- * canary arrived.
+ * canary arrived. One whose last canary no longer counts, perhaps because it has just disconnected, is
+ * "unknown".
  */
 const char *relay_state(const json_t *relay);
