@@ -15,12 +15,12 @@
 static json_t *find_member(const struct cli *cli, const json_t *members)
 {
 	json_t *member, *self = json_array_get(members, 0);
+	char key[KEY_TEXT_BYTES];
 
 	if (client_find_member(cli, cli->argv[0], &member) == EXIT_OK)
 		return member;
-	if (field_equals(self, "name", cli->argv[0]))
-		return json_incref(self);
-	return client_require_member(cli, cli->argv[0]);
+	snprintf(key, sizeof key, "%s", field_word(self, "key"));
+	return client_require_member(cli, field_equals(self, "name", cli->argv[0]) ? key : cli->argv[0]);
 }
 
 static enum exit_status show_member(const struct cli *cli, json_t *members)

@@ -43,6 +43,15 @@ struct label contact_label(const json_t *member)
 	return label;
 }
 
+const char *relay_problem(const json_t *member)
+{
+	bool is_draining = field_flag(member, "is_draining");
+
+	if (field_flag(member, "is_mta_down"))
+		return is_draining ? _("draining, MTA down") : _("MTA down");
+	return is_draining ? _("draining") : NULL;
+}
+
 struct label roles_label(const json_t *member, const char *none)
 {
 	static const struct code_text roles[] = {

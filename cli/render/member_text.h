@@ -23,6 +23,9 @@ enum contact member_contact(const json_t *member);
 /* Returns a phrase such as "connected", "heard 40s ago" or "no news for 3h". */
 struct label contact_label(const json_t *member);
 
+/* Returns a phrase such as "draining" if the member's beacon reports a problem with its relay; else NULL. */
+const char *relay_problem(const json_t *member);
+
 /* Returns a list such as "relay, exit, DNS", or `none` if the member has no role. */
 struct label roles_label(const json_t *member, const char *none);
 

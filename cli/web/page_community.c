@@ -5,6 +5,7 @@
 
 #include "cli/common/i18n.h"
 #include "cli/render/dns.h"
+#include "cli/render/member_text.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
@@ -40,6 +41,11 @@ static void write_connection(FILE *out, const json_t *friend)
 	if (!is_connected && json_object_get(friend, "heard_age_s") != NULL) {
 		html(out, "<small>, ");
 		html_text(out, _("seen %s"), ago_label(field_integer(friend, "heard_age_s")).text);
+		html(out, "</small>");
+	}
+	if (relay_problem(friend) != NULL) {
+		html(out, "<small>, ");
+		html_text(out, _("reports: %s"), relay_problem(friend));
 		html(out, "</small>");
 	}
 	html(out, "</td>");

@@ -134,10 +134,11 @@ static void write_symbol(FILE *out, enum contact contact)
 		html(out, "<circle r='6'/>");
 }
 
-/* Writes the member's name above its roles, outside the ring. */
+/* Writes the member's name outside the ring, above its roles or the problem that its relay reports. */
 static void write_label(FILE *out, const json_t *member, struct point at)
 {
 	struct label roles = roles_label(member, "");
+	const char *problem = relay_problem(member);
 	int height = roles.text[0] != '\0' ? LINE_PX : 0; /* from the first line to the last */
 	int x = at.x < CENTER ? -LABEL_OFFSET_PX : LABEL_OFFSET_PX, y = -height / 2;
 	const char *anchor = at.x < CENTER ? "end" : "start";
@@ -149,8 +150,10 @@ static void write_label(FILE *out, const json_t *member, struct point at)
 		if (at.y < CENTER)
 			y = -y - height;
 	}
-	html(out, "<text x='%d' y='%d' text-anchor='%s'>%s<tspan x='%d' dy='%d'>%s</tspan></text>", x, y,
-	        anchor, shortened(field_word(member, "name"), NAME_WIDTH).text, x, LINE_PX, roles.text);
+	html(out, "<text x='%d' y='%d' text-anchor='%s'>%s", x, y, anchor,
+	        shortened(field_word(member, "name"), NAME_WIDTH).text);
+	html(out, problem != NULL ? "<tspan class='problem'" : "<tspan");
+	html(out, " x='%d' dy='%d'>%s</tspan></text>", x, LINE_PX, problem != NULL ? problem : roles.text);
 }
 
 static void write_ring(FILE *out, const json_t *ring)

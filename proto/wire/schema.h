@@ -35,7 +35,7 @@ enum field_type {
 	FIELD_RECORD,           /* a struct of schema `element` */
 	FIELD_ARRAY,            /* an array with an unsigned count: up to `max` records of schema `element` */
 
-	/* View types, which point into the input. Supported only in MessagePack. */
+	/* View types, which point into the input. They cannot be read from JSON. */
 	FIELD_FIXED,  /* const uint8_t *: a bin of exactly `max` bytes */
 	FIELD_BIN,    /* struct bytes: a bin of up to `max` bytes */
 	FIELD_STR,    /* struct bytes: a str of up to `max` bytes */
@@ -69,6 +69,8 @@ struct field {
 	bool is_free_text; /* FIELD_STRING, FIELD_TEXT: allow any UTF-8, including "" */
 	bool is_optional;  /* may be absent, null or "", which reads as zero */
 	bool skips_errors; /* skip invalid list entries instead of failing the whole list */
+	size_t entry_size; /* FIELD_BIN: bytes per entry, if it is a sorted set (sorted_set.h); else 0 */
+	bool is_domains;   /* FIELD_STR: it is a set of domains (sorted_set.h) */
 };
 
 /* After `max`, each of these macros takes further members of struct field, such as `.is_optional = true`. */

@@ -8,6 +8,7 @@
 
 #include "proto/types/domain_list.h"
 #include "proto/util/assert.h"
+#include "proto/wire/sorted_set.h"
 #include "store/codec/lines.h"
 
 static const struct field failure_fields[] = {
@@ -110,15 +111,45 @@ static void write_names(struct buffer *out, const struct domain_list *list)
 	buffer_append(out, "]", 1);
 }
 
-static void write_lines(struct buffer *out, const char *lines)
+static void write_lines(struct buffer *out, struct bytes lines)
 {
+	struct bytes line;
+
 	buffer_append(out, "[", 1);
-	for (const char *line = lines, *end; line != NULL && (end = strchr(line, '\n')) != NULL;
-	        line = end + 1) {
-		buffer_append(out, ",", line != lines);
-		write_string(out, bytes_of(line, (size_t)(end - line)));
+	for (unsigned i = 0; domains_next(&lines, &line); i++) {
+		buffer_append(out, ",", i > 0);
+		write_string(out, line);
 	}
 	buffer_append(out, "]", 1);
+}
+
+/* Writes a KEY or a KEY16 as text, and data of any other length as hex. */
+static void write_key_or_hex(struct buffer *out, struct bytes data)
+{
+	if (data.length == KEY_SIZE)
+		write_text(out, key_text(data.data).text);
+	else if (data.length == KEY16_SIZE)
+		write_text(out, key16_text(data.data).text);
+	else
+		write_hex(out, data);
+}
+
+static void write_view(struct buffer *out, const struct field *field, struct bytes view)
+{
+	if (field->is_domains) {
+		write_lines(out, view);
+	} else if (field->entry_size > 0) {
+		buffer_append(out, "[", 1);
+		for (size_t offset = 0; offset < view.length; offset += field->entry_size) {
+			buffer_append(out, ",", offset > 0);
+			write_key_or_hex(out, bytes_of(view.data + offset, field->entry_size));
+		}
+		buffer_append(out, "]", 1);
+	} else if (field->type == FIELD_BIN) {
+		write_hex(out, view);
+	} else {
+		write_string(out, view);
+	}
 }
 
 static void write_reason(struct buffer *out, const struct reason *reason)
@@ -171,7 +202,7 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		write_text_field(out, field, *(char *const *)member);
 		break;
 	case FIELD_LINES:
-		write_lines(out, *(char *const *)member);
+		write_lines(out, text_bytes(*(char *const *)member != NULL ? *(char *const *)member : ""));
 		break;
 	case FIELD_NAMES:
 		write_names(out, member);
@@ -180,10 +211,13 @@ static void write_field(struct buffer *out, const struct field *field, const uin
 		write_hex(out, buffer_bytes(member));
 		break;
 	case FIELD_FIXED:
+		write_key_or_hex(out, bytes_of(*(const uint8_t *const *)member, (size_t)field->max));
+		break;
 	case FIELD_BIN:
 	case FIELD_STR:
 	case FIELD_DOMAIN:
-		INVARIANT(false); /* borrowed views are not supported in JSON */
+		write_view(out, field, *(const struct bytes *)member);
+		break;
 	}
 }
 
@@ -390,7 +424,7 @@ static bool read_field(const struct field *field, json_t *value, uint8_t *record
 	case FIELD_BIN:
 	case FIELD_STR:
 	case FIELD_DOMAIN:
-		INVARIANT(false); /* borrowed views are not supported in JSON */
+		INVARIANT(false); /* a view would outlive the JSON that it points into */
 	}
 	return false;
 }

@@ -5,7 +5,7 @@
  *
  * A record is an object with one member per field. Enums are keywords, keys use the KEY format (SPEC 3.3),
  * other binary data is hex, and an absent address or key is null. A reason is either a string or {"failure":
- * NAME, "subject": HOST}. Strings are printable ASCII, except in free text fields.
+ * NAME, "subject": HOST}. Strings are printable ASCII, except in free text fields. A sorted set is a list.
  *
  * The decoder validates output from other processes, so it is strict: unknown, missing and out-of-range
  * members are errors. Only optional or appended fields may be omitted. Reasons are sanitized.

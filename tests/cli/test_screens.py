@@ -123,7 +123,7 @@ def test_members(render, daemon, language):
 
 @pytest.mark.parametrize("command", ["members", "members eva", "domain list --all"])
 def test_member_cannot_inject_text(render, command):
-    eva = {**load("members")[3], "software": "", "public4": ""}
+    eva = {**load("members")[3], "software": "", "public4": "", "gossip": load("members")[2]["gossip"]}
     for hostile in with_each_string_replaced(eva, 'x"\tEVIL\n\033[2J'):
         assert "EVIL" not in render(command, [hostile])
 
@@ -143,9 +143,29 @@ def test_member_cannot_hide_a_friend_by_taking_its_name(render):
     assert render("members ana", members).startswith("ana is your friend.")
 
 
-def test_member_cannot_hide_this_server_by_taking_its_name(render):
-    members = [{"name": "luz", "sponsor": "rosa"}, {"name": "luz", "is_self": True}]
-    assert render("members luz", members).startswith("luz is this server.")
+def test_member_cannot_hide_this_server_by_taking_its_name(render, daemon):
+    members = [
+        {"name": "luz", "sponsor": "rosa", "key": "theirs"},
+        {"name": "luz", "is_self": True, "key": "ours"},
+    ]
+    daemon.answer_to("members", members)
+    daemon.answer_to("find", members, members[1:])
+    assert render("members luz", None).startswith("luz is this server.")
+    assert daemon.calls()[-1] == ["find", "ours"]
+
+
+@pytest.mark.parametrize(
+    "standing, canary, word",
+    [
+        ("good", {"canary_age_s": 20}, "unknown"),
+        ("draining", {"canary_age_s": 20}, "unknown"),
+        ("mta_down", {"canary_age_s": 20}, "failing"),
+        ("untested", {}, "untested"),
+    ],
+)
+def test_relay_is_untested_only_before_its_first_test(render, standing, canary, word):
+    relay = {"name": "paz", "state": "untested", "standing": standing, **canary}
+    assert re.search(rf"\npaz +{word} ", render("status", {**load("status"), "relay_paths": [relay]}))
 
 
 def test_former_member_causes_no_conflict(render):

@@ -21,6 +21,8 @@ def community(size, friend_count):
             "heard_age_s": 40,
             "offers_relay": is_friend or number % 4 == 3,
             "is_exit": number % 16 == 3,
+            "is_draining": number in (3, 4),
+            "is_mta_down": number == 4,
             "is_publisher": number in (1, 3),
             "friends": [],
         }

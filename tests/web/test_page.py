@@ -170,7 +170,7 @@ def test_community_diagram_is_legible(site, browser, size, friends, drawn, width
 def test_each_friend_has_a_row(site, browser):
     browser.open(site.url + DETAILS)
     assert browser.each("#friends tr", "[...e.cells].map(cell => cell.innerText)")[1:] == [
-        ["ana", "connected", "yes", "no", "0"],
+        ["ana", "connected, reports: draining", "yes", "no", "0"],
         ["paz", "not connected, seen 1h 30min ago", "yes", "yes", "2"],
         ["rosa", "connected", "yes", "yes", "0"],
     ]
