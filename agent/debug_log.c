@@ -6,12 +6,15 @@
 
 #include "agent/log.h"
 #include "proto/util/alloc.h"
+#include "proto/wire/beacon.h"
 #include "proto/wire/message.h"
+#include "proto/wire/record.h"
 
 enum {
 	LINE_COST_MS = 100, /* ten lines a second */
 	BURST_MS = 1000 * LINE_COST_MS,
 	DOMAINS_SHOWN_MAX = 8,
+	CHANGES_SHOWN_MAX = 3, /* added or removed domains */
 };
 
 #define AS_NAME(name, number, ...) [number] = #name,
@@ -45,7 +48,7 @@ static void append_member(
 	buffer_printf(line, " %s_key=%s", role, key16_text(key).text);
 }
 
-void debug_log_message(void *state, const struct context *ctx, const uint8_t peer[KEY_SIZE], bool is_sent,
+static void log_message(void *state, const struct context *ctx, const uint8_t peer[KEY_SIZE], bool is_sent,
         const struct message *message)
 {
 	if (!admit(state, ctx->now.mono_ms))
@@ -63,6 +66,73 @@ void debug_log_message(void *state, const struct context *ctx, const uint8_t pee
 	log_printf(LOG_DEBUG, "message %s%.*s", is_sent ? "sent" : "received", (int)fields.length,
 	        (const char *)fields.data);
 	buffer_fini(&fields);
+}
+
+/* Names the fields that differ, but not their values, which the author chose. `previous` may be NULL. */
+static void append_changed_fields(
+        struct buffer *line, const struct schema *schema, const void *previous, const void *current)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; previous != NULL && i < schema->count; i++) {
+		const struct field *field = &schema->fields[i];
+
+		if (strcmp(field->name, "seq") != 0 && !field_equal(field, previous, current))
+			buffer_append_texts(line, count++ == 0 ? " changed=" : ",", field->name);
+	}
+	if (count == 0)
+		buffer_append_texts(line, " changed=", previous != NULL ? "none" : "all");
+}
+
+/* Counts the `domains` that are not in `others`, and appends them until `*count` reaches the limit. */
+static void append_difference(
+        struct buffer *line, const char *label, struct bytes domains, struct bytes others, unsigned *count)
+{
+	struct domain_name domain;
+
+	while (domains_next_name(&domains, &domain)) {
+		if (!domains_contain(others, domain.text) && ++*count <= CHANGES_SHOWN_MAX)
+			buffer_printf(line, " %s=%s", label, domain.text);
+	}
+}
+
+static void log_card(
+        void *state, const struct context *ctx, const struct card *previous, const struct card *card)
+{
+	if (!admit(state, ctx->now.mono_ms))
+		return;
+	struct buffer fields = {.max = SIZE_MAX};
+	unsigned count = 0;
+
+	append_member(&fields, ctx, "author", card->key);
+	buffer_printf(&fields, " version=%" PRIu64, card->seq);
+	append_changed_fields(&fields, &card_schema, previous->key != NULL ? previous : NULL, card);
+	append_difference(&fields, "added", card->domains, previous->domains, &count);
+	append_difference(&fields, "removed", previous->domains, card->domains, &count);
+	if (count > CHANGES_SHOWN_MAX)
+		buffer_printf(&fields, " more=%u", count - CHANGES_SHOWN_MAX);
+	log_printf(LOG_DEBUG, "card accepted%.*s", (int)fields.length, (const char *)fields.data);
+	buffer_fini(&fields);
+}
+
+static void log_beacon(
+        void *state, const struct context *ctx, const struct beacon *previous, const struct beacon *beacon)
+{
+	if (!admit(state, ctx->now.mono_ms))
+		return;
+	struct buffer fields = {.max = SIZE_MAX};
+
+	append_member(&fields, ctx, "author", beacon->key);
+	buffer_printf(&fields, " version=%" PRIu64, beacon->seq);
+	append_changed_fields(&fields, &beacon_schema, previous->key != NULL ? previous : NULL, beacon);
+	log_printf(LOG_DEBUG, "beacon accepted%.*s", (int)fields.length, (const char *)fields.data);
+	buffer_fini(&fields);
+}
+
+struct tap debug_log_tap(struct debug_log *log)
+{
+	return (struct tap){
+	        .on_message = log_message, .on_card = log_card, .on_beacon = log_beacon, .state = log};
 }
 
 static void append_subject(struct buffer *fields, const char *subject)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The debug log (`log_level debug`): one line on standard error for each peer message and finished job.
+ * The debug log (`log_level debug`): one line on standard error for each peer message, accepted card or
+ * beacon, and finished job.
  *
  * These lines are not events. They have their own rate limit and stay out of the history, and the core never
  * learns whether they are enabled. They contain only locally configured names, public keys, validated
@@ -17,9 +18,8 @@ struct debug_log {
 	uint64_t dropped; /* lines dropped since debug_log_report_dropped() */
 };
 
-/* Implements struct message_tap. `state` is the struct debug_log. */
-void debug_log_message(void *state, const struct context *ctx, const uint8_t peer[KEY_SIZE], bool is_sent,
-        const struct message *message);
+/* Returns the argument for core_set_tap(), which borrows `log`. */
+struct tap debug_log_tap(struct debug_log *log);
 
 /* Returns the fields that give a job's name and subject, for debug_log_job(). The caller frees them. */
 char *debug_log_describe_job(const struct job_request *request);

@@ -14,14 +14,21 @@
 #include "proto/util/rng.h"
 #include "proto/util/steady_state.h"
 
+struct beacon;
+struct card;
 struct context;
 struct message;
 
-/* Observes peer messages; see core_set_message_tap(). */
-struct message_tap {
-	/* `message` is NULL if it could not be decoded. All pointers are valid only during the call. */
+/* Observes gossip; see core_set_tap(). All pointers are valid only during the call. */
+struct tap {
+	/* `message` is NULL if it could not be decoded. */
 	void (*on_message)(void *state, const struct context *ctx, const uint8_t peer[KEY_SIZE], bool is_sent,
 	        const struct message *message);
+	/* Called for each accepted document, ours included. `previous` is zeroed if there was none. */
+	void (*on_card)(
+	        void *state, const struct context *ctx, const struct card *previous, const struct card *card);
+	void (*on_beacon)(void *state, const struct context *ctx, const struct beacon *previous,
+	        const struct beacon *beacon);
 	void *state;
 };
 
@@ -35,7 +42,7 @@ struct context {
 	int64_t changed_ms;           /* monotonic time of the latest context_note_change() */
 	struct rng rng;
 	struct event_limit event_limit;
-	struct message_tap tap; /* zeroed if there is none */
+	struct tap tap;         /* zeroed if there is none */
 	struct tasks *tasks;    /* the scheduler (task.h) */
 	uint64_t last_id;       /* id of the newest effect that expects an answer */
 	struct effect *effects; /* queue, oldest first; the first `effects_taken` are already consumed */

@@ -143,9 +143,9 @@ static const char *text_or_empty(const void *member)
 	return load_pointer(member) != NULL ? load_pointer(member) : "";
 }
 
-static bool field_equal(const struct field *field, const uint8_t *a, const uint8_t *b)
+bool field_equal(const struct field *field, const void *a, const void *b)
 {
-	const void *left = a + field->offset, *right = b + field->offset;
+	const void *left = (const uint8_t *)a + field->offset, *right = (const uint8_t *)b + field->offset;
 
 	switch (field->type) {
 	case FIELD_UINT:

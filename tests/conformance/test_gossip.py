@@ -340,6 +340,51 @@ def test_debug_log_follows_a_card_and_quotes_no_peer(ana):
     assert not {event["line"] for event in ana.query("log")} & set(lines)
 
 
+def test_debug_log_names_what_changed(ana):
+    def wait_for_change(document, text):
+        line = ana.wait_for_log("accepted author=luz", f"version={document.body.seq} ")
+        assert line.rstrip().endswith(f"version={document.body.seq} {text}")
+
+    luz, many = ana.open(LUZ), {f"{name}.example" for name in "bcdef"}
+    set_log_level(ana, "debug")
+    for fields, text in (
+        ({"domains": {"a.example"}}, "changed=all added=a.example"),
+        ({"domains": {"b.example"}}, "changed=domains added=b.example removed=a.example"),
+        ({"domains": {"b.example"}, "name": "private", "software": "private"}, "changed=name,software"),
+        (
+            {"domains": many},
+            "changed=name,domains,software added=c.example added=d.example added=e.example more=1",
+        ),
+    ):
+        luz.send_card(card := LUZ.card(**fields))
+        wait_for_change(card, text)
+    for fields, text in (({}, "changed=all"), ({}, "changed=none"), ({"draining": True}, "changed=draining")):
+        luz.send_beacon(beacon := LUZ.beacon(**fields))
+        wait_for_change(beacon, text)
+    assert not any("private" in line for line in debug_lines(ana))
+
+
+def test_members_gives_every_field_of_the_card_and_the_beacon(ana):
+    luz, key16 = ana.open(LUZ), ana.query("find", "ana")[0]["key"][:16]
+    card = LUZ.card(
+        domains={"a.example", "b.example"}, selected={ANA.key[:10]}, left_out={ANA.key[:10]}, relays=True
+    )
+    luz.send_card(card)
+    luz.send_beacon(LUZ.beacon(draining=True, mail_up=True))
+    assert luz.survives()
+    (member,) = ana.query("find", "luz")
+    shown = member["gossip"]
+    assert member["is_draining"] and not member["is_mta_down"] and shown["beacon"]["draining"]
+    assert (len(shown["card"]), len(shown["beacon"])) == (len(Card._fields), len(Beacon._fields))
+    assert (shown["card"]["key"], shown["card"]["seq"]) == (member["key"], card.body.seq)
+    assert (shown["card"]["domains"], shown["card"]["left_out"]) == (["a.example", "b.example"], [key16])
+
+    luz.connection.close()
+    ana.wait_for_log("peer down member=luz")
+    (member,) = ana.query("find", "luz")
+    assert member["gossip"]["beacon"] is None and "is_draining" not in member
+
+
 def test_debug_log_counts_what_it_drops_and_crowds_out_no_event(ana):
     flood, luz = 3000, ana.open(LUZ)
     set_log_level(ana, "debug")
