@@ -27,8 +27,9 @@ SET_UP = {
 UNITS = {"meshd": f"meshd@{NET}", "ingress": INGRESS, "relay": RELAY}  # the others are named like their units
 NOTES = """\
 luz, eva and rosa have mail servers, for luz.example, eva.example and rosa.example. ana, rosa and paz are \
-relays. ana and rosa also publish the pool, a DNS zone that lists the working relays. The MX record for \
-tienda.example points to luz too, but she has not added that domain yet.
+relays. ana and rosa also publish the pool, a DNS zone that lists the working relays. eva is friends with \
+rosa and paz, so she is two hops from luz. The MX record for tienda.example points to luz too, but she has \
+not added that domain yet.
 
 Each member has its own machine, with an imitation of systemd. Use log instead of journalctl and "meshctl \
 service log". For a shell on luz, run this in another terminal. It also works for the other members, and \

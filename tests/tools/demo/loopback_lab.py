@@ -6,7 +6,7 @@ import http.client
 import re
 from pathlib import Path
 
-from tests.tools.demo.agents import MEMBERS
+from tests.tools.demo.agents import ADDRESSES
 from tests.tools.demo.prompt import Lab
 from tests.tools.demo.servers import RELAYS, public_address
 
@@ -20,14 +20,15 @@ member's directory. "meshctl domain add" warns that it cannot look up MX records
 
 
 class QuickLab(Lab):
-    notes = f"""The members are ana, rosa and luz, who is friends with both. The quick demo has no mail \
-servers or DNS, so send, mailbox and pool are not available, and status reports every domain as broken.
+    notes = f"""luz is friends with ana and rosa. eva is friends only with rosa, so she is two hops from \
+luz. The quick demo has no mail servers or DNS, so send, mailbox and pool are not available, rosa's relay \
+is down, and status reports every domain as broken.
 
 {LIMITS}"""
 
     def __init__(self, agents):
         self._agents = agents
-        self.members = {name: agents.daemons(name) for name in MEMBERS}
+        self.members = {name: agents.daemons(name) for name in ADDRESSES}
 
     def command(self, name, line):
         directory, environment = self._agents.directory / name, self._agents.environment(name)
@@ -72,8 +73,9 @@ servers or DNS, so send, mailbox and pool are not available, and status reports 
 class MailLab(QuickLab):
     relays, name_servers = RELAYS, {"ana": "nsd"}
     notes = f"""luz is a home, with the mail server for luz.example. Her friends ana and rosa are relays, \
-and ana also publishes the pool, a DNS zone that lists the working relays. The MX record for tienda.example \
-points to luz too, but she has not added that domain yet.
+and ana also publishes the pool, a DNS zone that lists the working relays. eva has no mail server and is \
+friends only with rosa, so she is two hops from luz. The MX record for tienda.example points to luz too, but \
+she has not added that domain yet.
 
 {LIMITS}"""
 

@@ -6,6 +6,7 @@ import contextlib
 import email
 import email.policy
 import inspect
+import json
 import re
 import shlex
 import signal
@@ -24,12 +25,16 @@ DELIVERY_SECONDS = 90  # how long `mailbox` waits for queued mail
 COMMANDS = ("stop", "start", "daemons", "log", "page", "send", "mailbox", "pool", "help", "quit")
 MAIL_COMMANDS = ("send", "mailbox", "pool")
 EXAMPLES = """
-To follow a new domain from member to member, in the debug log:
-  luz meshctl config set log_level debug
-  ana meshctl config set log_level debug
+To drain a relay, and see the news reach another member within a few seconds:
+  rosa meshctl drain
+  ana meshctl members
+  rosa meshctl drain off
+
+To follow a new domain to a member who is two hops away:
+  eva meshctl config set log_level debug
   luz meshctl domain add tienda.example
-  log luz | grep CARD
-  log ana | grep CARD"""
+  log eva | grep tienda.example
+  eva meshctl members luz"""
 MAIL_EXAMPLES = """\
   ana meshctl route list
 
@@ -141,7 +146,7 @@ class Prompt(cmd.Cmd):
             if not self._is_interactive:
                 raise
             print("\nInterrupted.")
-        except (AssertionError, OSError, ValueError) as error:
+        except (AssertionError, OSError, ValueError, subprocess.CalledProcessError) as error:
             print(f"That failed: {error}")
         return False
 
@@ -280,6 +285,21 @@ class Prompt(cmd.Cmd):
                 self._awaited.discard(message["Message-ID"])
         return sorted(found, key=lambda each: each[0])
 
+    def _output(self, name, line):
+        command = self._lab.command(name, line)
+        return subprocess.run(**command, stdin=subprocess.DEVNULL, capture_output=True, check=True).stdout
+
+    def _report_quarantined(self):
+        """Stops waiting for the messages that are in a home's quarantine."""
+        for name in (name for name, daemons in self._lab.members.items() if "postfix" in daemons):
+            for envelope in json.loads(self._output(name, "meshctl --json quarantine list")):
+                text = self._output(name, f"meshctl quarantine show {envelope['id']}").decode(
+                    errors="replace"
+                )
+                if found := {each for each in self._awaited if each in text}:
+                    self._awaited -= found
+                    print(f"A message is in quarantine. To see why, type: {name} meshctl quarantine list")
+
     def _can_deliver(self):
         daemons = ((name, daemon) for name, daemons in self._lab.members.items() for daemon in daemons)
         return all(self._lab.is_running(*each) for each in daemons if each[1] in ("postfix", "ingress"))
@@ -289,16 +309,18 @@ class Prompt(cmd.Cmd):
         deadline = time.monotonic() + DELIVERY_SECONDS
         try:
             while self._awaited and time.monotonic() < deadline:
-                time.sleep(0.2)
+                time.sleep(0.5)
                 self._messages()
+                self._report_quarantined()
             if self._awaited:
-                print("Some of it has not arrived. Look in the relay's queue and the home's quarantine.")
+                print("Some of it has not arrived. Look in the relay's queue.")
         finally:
             self._awaited.clear()  # so that a message that will never arrive costs only one wait
 
     def do_mailbox(self, _):
         """: list the delivered mail"""
         self._messages()
+        self._report_quarantined()
         if self._awaited and self._can_deliver():
             self._wait_for_delivery()
         row = "{:9} {:15} {}".format

@@ -10,9 +10,9 @@ import smtplib
 
 from tests.support import sandbox
 from tests.tools.demo import footprint, sender
-from tests.tools.demo.agents import MEMBERS, Agents
+from tests.tools.demo.agents import ADDRESSES, Agents
 
-MACHINES = {"registrar": 2, "resolver": 3, "external": 4, **MEMBERS}  # the last byte of their addresses
+MACHINES = {"registrar": 2, "resolver": 3, "external": 4, **ADDRESSES}  # the last byte of their addresses
 RELAYS = ("ana", "rosa")
 POOL = "mx.libre.example"
 SMTP_PORT, TRANSFER_PORT, DNS_PORT = 20025, 20042, 20053  # the kernel's ports for 25, 42 and 53

@@ -140,14 +140,29 @@ def no_mail_was_lost(servers):
 # --- for --play ---
 
 
+def _eva_joins_through_rosa(agents):
+    agents.init("eva", "--public-address ''")
+    agents.start_agent("eva")
+    agents.sh("eva", "meshctl key >../eva.key; meshctl friend add <../rosa.key")
+    agents.sh("rosa", "meshctl friend add <../eva.key")
+    agents.wait("eva", "meshctl members", r"luz \(via rosa\) +heard")
+
+
+def _rosa_offers_to_relay(agents):
+    """Only a relay can be drained."""
+    for setting in ("test_networks 203.0.113.0/24", f"public_address {public_address('rosa')}", "relay yes"):
+        agents.sh("rosa", f"meshctl config set {setting}")
+
+
 def _every_status_is_ok(servers):
     for name in MEMBERS:
         servers.wait(name, "meshctl status", r"\AOK: ")
 
 
 # A claim would only make luz's status critical in the quick demo, which has no mail server.
-QUICK_SET_UP = (three_members_start, friends_exchange_keys)
-MAIL_SET_UP = (*QUICK_SET_UP, a_claim_spreads, the_relays_enter_dns, _every_status_is_ok)
+_JOINING = (three_members_start, friends_exchange_keys, _eva_joins_through_rosa)
+QUICK_SET_UP = (*_JOINING, _rosa_offers_to_relay)
+MAIL_SET_UP = (*_JOINING, a_claim_spreads, the_relays_enter_dns, _every_status_is_ok)
 
 _OPENING = {"Friends exchange keys": (three_members_start, friends_exchange_keys, a_claim_spreads)}
 QUICK_CHAPTERS = {**_OPENING, "Gossip catches up after an outage": (the_mesh_splits, the_mesh_heals)}

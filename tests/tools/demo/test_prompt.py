@@ -27,9 +27,11 @@ SESSION = {  # line: a regular expression for its answer
     "luz cat": r"\A\Z",  # leaves the rest of the pipe alone
     "luz# cd /; meshctl key": "correomesh1 luz ",
     "stop": "Name a member",
-    "stop eva": 'no member "eva"',
+    "stop teo": 'no member "teo"',
     "stop luz postfix": 'no daemon "postfix", only ingress and meshd',
     "send ana Hello": "not available in the quick demo",
+    "rosa meshctl drain": "",
+    until("ana", "meshctl members | grep 'rosa.*draining'"): r"\A\Z",
     "start luz": "Already running",
     "stop luz meshd meshd": "Stopped luz's meshd.",
     "stop luz meshd": "Already stopped",
@@ -82,7 +84,7 @@ def test_ctrl_c_ends_a_command_and_either_key_ends_the_prompt(build, key, status
         terminal.type("\x03")
         terminal.read_until("demo> ")
         terminal.type("daem\t\n")
-        terminal.read_until("luz   ingress, meshd\r\ndemo> ")
+        terminal.read_until("eva   ingress, meshd\r\ndemo> ")
 
         def has_ended():  # Python misses a Ctrl-C that comes just before it starts to wait for input
             terminal.type(key)
