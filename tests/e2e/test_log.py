@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl log` on a relay records a friend joining, an outage, and a full disk."""
+"""`meshctl log` on a relay records a friend joining, an outage, a failed relay and a full disk.
+
+This is also the community with a pool that the short dev/check runs.
+"""
 
 import re
 
@@ -58,6 +61,7 @@ def test_json_output_matches_schema(community):
         "status",
         f"why {LUZ}",
         "members",
+        "members ana",
         "log",
         "metrics",
         "queue list",
@@ -99,13 +103,27 @@ def test_setup_asks_before_it_starts_the_relay(community):
 def test_an_outage_is_logged(community):
     community["luz"].sh("systemctl stop postfix; meshctl check", check=False)
     wait_for_events(community, "luz", f"health failed domain={LUZ}")
-    community.mail.send(f"marta@{LUZ}")
+    numbers = community.mail.send(f"marta@{LUZ}")
     for line in ("queue list", f"trace {LUZ}"):
         community.wait_for_output("ana", f"meshctl --json {line}", f"marta@{LUZ}")
         schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
     community["luz"].sh(f"systemctl stop meshd@{NET}")
     wait_for_events(community, "ana", "peer down member=luz")
     community["luz"].sh(f"systemctl start postfix meshd@{NET}")
+    community.mail.wait(numbers)
+
+
+@pytest.mark.essential  # the short run includes all steps up to this one
+def test_a_failed_relay_leaves_dns(community):
+    community.add_relay("rosa", 12, "luz")
+    community.wait_for_relays("luz", ["ana", "rosa"])
+    community["rosa"].sh(f"systemctl stop {RELAY}; meshctl check", check=False)
+    community.wait_for_output("ana", "meshctl members", "relay (MTA down)")
+    community.wait_for_relays("luz", ["ana"])
+    wait_for_events(community, "ana", "relay withdrawn member=luz")
+    community.wait_for_output("ana", "meshctl members luz", "Left out of DNS: rosa (via luz)")
+    community.mail.deliver(f"marta@{LUZ}")
+    scenario.nothing_was_lost(community)
 
 
 def test_the_debug_log_follows_a_domain_from_home_to_relay(community):
@@ -113,6 +131,7 @@ def test_the_debug_log_follows_a_domain_from_home_to_relay(community):
     luz, ana = (community[name].sh(f"grep debug: /var/log/meshd@{NET}.log") for name in ("luz", "ana"))
     card = r".* type=CARD author=luz .* version=(\d+)"
     assert set(re.findall(f"sent peer=ana {card}", luz)) & set(re.findall(f"received peer=luz {card}", ana))
+    assert re.search(rf"card accepted author=luz .* added={LUZ}\n", ana)
     for job in (f"mx-lookup .*subject={LUZ}", "set-routes", "home-probe subject=", "sign-zone subject="):
         assert re.search(rf"job finished job={job}.* duration_ms=\d+ result=ok\n", ana), job
     assert "job=list-messages" in ana and "@" not in luz + ana
