@@ -17,6 +17,8 @@ CLEAR_LINE = "\r\x1b[K"
 
 _COUNTER = re.compile(r"^\[? *(\d+)/(\d+)\]? ", re.M)  # ninja and meson test
 _PERCENT = re.compile(r"\[ *(\d+)%\]$", re.M)  # pytest
+_DOTS = re.compile(r"^\.+$", re.M)  # dev/install-packages
+_CHAPTER = re.compile(r"^=== (.*) ===$", re.M)  # dev/demo
 _FAILURE = re.compile(r"^.*::.* (?:FAILED|ERROR) +\[ *\d+%\]$|^ *\d+/\d+ .* (?:FAIL|ERROR|TIMEOUT) ", re.M)
 
 
@@ -27,6 +29,10 @@ def describe(stage, log):
         words.append(f"{percents[-1]} %")
     elif counters := _COUNTER.findall(log):
         words.append("/".join(counters[-1]))
+    elif dots := _DOTS.findall(log):
+        words.append(f"step {len(''.join(dots))}")
+    elif chapters := _CHAPTER.findall(log):
+        words.append(f'"{chapters[-1]}"')
     if failures := _FAILURE.findall(log):
         words.append(f"({len(failures)} failed)")
     return " ".join(words)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""dev/check reads its progress from the lines that ninja, meson and pytest write."""
+"""dev/check reads its progress from the lines that its stages write."""
 
 import pytest
 
@@ -18,8 +18,15 @@ tests/cli/test_init.py::test_c """
 
 @pytest.mark.parametrize(
     "log, text",
-    [("", "a"), (NINJA, "a 12/690"), (MESON, "a 10/150 (1 failed)"), (PYTEST, "a 41 % (1 failed)")],
-    ids=["nothing yet", "ninja", "meson", "pytest"],
+    [
+        ("", "a"),
+        (NINJA, "a 12/690"),
+        (MESON, "a 10/150 (1 failed)"),
+        (PYTEST, "a 41 % (1 failed)"),
+        ("installing jq\n..\n...", "a step 5"),
+        ("=== Keys ===\nluz joins.\n=== Mail ===\n", 'a "Mail"'),
+    ],
+    ids=["nothing yet", "ninja", "meson", "pytest", "apt", "demo"],
 )
 def test_shows_last_counter_and_failure_count(log, text):
     assert describe("a", log) == text
