@@ -10,7 +10,7 @@ struct chosen_hop {
 	bool is_current;          /* the route's owner currently holds this address */
 };
 
-static int by_address_and_port(const void *a, const void *b)
+int by_address_and_port(const void *a, const void *b)
 {
 	const struct next_hop *left = a, *right = b;
 	int order = address_compare(&left->address, &right->address);

@@ -18,6 +18,9 @@ struct pin_conflicts {
 	unsigned count;
 };
 
+/* Compares elements that begin with a struct next_hop, ignoring the pins. An order_fn for sorted.h. */
+int by_address_and_port(const void *a, const void *b);
+
 /* Picks the winners among all routes that deliver mail. */
 void pin_conflicts_init(
         struct pin_conflicts *conflicts, const struct context *ctx, const struct routes *routes);

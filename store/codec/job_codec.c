@@ -37,7 +37,7 @@ bool codec_decode_request(struct bytes text, struct job_request *request)
 	bool is_valid = decode(job_types[type].request.schema, text, job_request_record(request), &errors);
 
 	request->type = type; /* an error zeroes the record, which may be all of `request` */
-	return is_valid && errors.skipped == 0;
+	return is_valid;
 }
 
 void codec_decode_result(struct bytes text, struct job_result *result)

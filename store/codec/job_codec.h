@@ -15,8 +15,8 @@ char *codec_encode_request(const struct job_request *request);
 char *codec_encode_result(const struct job_result *result);
 
 /*
- * Decodes `text` into `request`, which must have only `type` set. Returns false if any part is malformed.
- * Always call job_request_fini().
+ * Decodes `text` into `request`, which must have only `type` set. Returns false if it is malformed, except
+ * that a bad route or recipient is only skipped. Always call job_request_fini().
  */
 bool codec_decode_request(struct bytes text, struct job_request *request);
 

@@ -102,8 +102,8 @@ def test_user_file_locks_block_no_service(rosa):
 def test_no_user_can_write_to_our_directories(rosa):
     find = f"find {OUR_PATHS} ! -type s ! -type l -exec {AS_USER} test -w {{}} ';' -print 2>&1"
     lines = rosa.sh(find, check=False).splitlines()
-    # meshd can remove its temporary table directories while find is running.
-    assert [line for line in lines if not re.search(r"/work\b.*No such file or directory", line)] == []
+    # meshd can rename its temporary files while find is running.
+    assert [line for line in lines if not re.search(r"\.new\b.*No such file or directory", line)] == []
 
 
 def test_user_holding_outbound_port_does_not_close_port_25(rosa):

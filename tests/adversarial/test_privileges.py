@@ -91,7 +91,7 @@ def plant_envelope(machine, key, ending):
 
 
 def table_files(machine):
-    """Returns the names of the files that `setup relay` and the driver leave in the tables' directory."""
+    """Returns the names of the files that `setup relay` leaves in the tables' directory."""
     plant_links(machine, {})
     machine.sh("meshctl setup relay --yes")
     return machine.sh(f"ls -A {VAR}/tables").split()

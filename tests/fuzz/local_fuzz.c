@@ -8,8 +8,10 @@
 #include "cli/common/paste.h"
 #include "cli/common/since.h"
 #include "proto/util/reason.h"
+#include "proto/util/sorted.h"
 #include "proto/wire/record.h"
 #include "store/codec/job_codec.h"
+#include "store/codec/route_lines.h"
 #include "store/config/identity.h"
 #include "store/config/vpn_config.h"
 #include "store/ipc/current_address.h"
@@ -100,6 +102,29 @@ static void fuzz_signed_zone(struct bytes input)
 }
 
 /* --- Files --- */
+
+/* Any stored routes and recipient lists must yield tables, with a transport entry for each accepted domain.
+ */
+static void fuzz_stored_routes(struct bytes input)
+{
+	const struct bytes section = fuzz_take_section(&input);
+	struct recipient_lists lists = route_lines_parse_recipients(input);
+	struct buffer text = {.max = SIZE_MAX};
+
+	buffer_append(&text, section.data, section.length);
+	struct stored_routes routes = route_lines_parse(&text);
+	struct lookup_tables tables = lookup_tables_derive(&routes, &lists);
+
+	for (unsigned i = 0; i < tables.relay_domains.count; i++)
+		INVARIANT(sorted_find(tables.transport.entries, tables.transport.count,
+		                  sizeof(struct lookup_entry), tables.relay_domains.entries[i].key,
+		                  by_name_at) != NULL);
+	free(route_lines_render(&routes));
+	lookup_tables_fini(&tables);
+	stored_routes_fini(&routes);
+	buffer_fini(&text);
+	recipient_lists_fini(&lists);
+}
 
 static void write_json_file(const char *directory, const char *name, struct bytes input)
 {
@@ -225,6 +250,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'r', fuzz_ingress_relays},  /* ingress-relays.json, which meshd writes for the ingress */
         {'e', fuzz_message_records}, /* an envelope in the quarantine, and a line of messages.log */
         {'f', fuzz_small_files},     /* the key, and the files about addresses and the VPN */
+        {'t', fuzz_stored_routes},   /* the relay's routes, and its recipient lists */
         {'m', fuzz_meshctl},         /* meshd's responses, as meshctl shows them */
         {'w', fuzz_web},             /* an HTTP request; meshd's responses as page and metrics */
         {'c', fuzz_configuration},   /* the four configuration files */

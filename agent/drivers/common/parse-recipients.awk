@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Validates recipient lists and prints them in the relay's storage format. Input and output both consist of
-# "@DOMAIN" followed by one local part per line, with "*" as a catch-all. The lists are untrusted, so invalid
-# domains and lines that could be misread in a lookup table are dropped.
+# Validates a home's recipient lists. Input and output both consist of "@DOMAIN" followed by one local part
+# per line, with "*" as a catch-all. Invalid domains and lines that could be misread in a relay's lookup table
+# are dropped.
 
 BEGIN {
 	DOMAIN_LENGTH_MAX = 253

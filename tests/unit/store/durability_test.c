@@ -19,9 +19,11 @@
 
 #include "store/os/file.h"
 #include "store/state/quarantine.h"
+#include "store/state/relay_tables.h"
 #include "store/state/state_db.h"
 
 #define ID "20240101-000000-0123abcd"
+#define ROUTE " active 10.66.0.21 25 0707070707070707070707070707070707070707070707070707070707070707\n"
 #define MESSAGE "Subject: kept\n"
 
 enum { SYNCS_MAX = 8 };
@@ -35,6 +37,7 @@ static struct disk {
 	} syncs[SYNCS_MAX];
 	unsigned count;
 	unsigned failing; /* which call should fail, from 1; 0: none */
+	int pipe[2];      /* if open, receives the name of each synced file, even from child processes */
 } disk;
 
 static void list_entries(const char *path, char out[NAME_MAX + 1])
@@ -63,6 +66,8 @@ int fsync(int fd)
 	assert_non_null(realpath(link, path));
 	assert_int_equal(fstat(fd, &status), 0);
 	snprintf(sync->name, sizeof sync->name, "%s", strrchr(path, '/') + 1);
+	if (disk.pipe[1] != 0)
+		dprintf(disk.pipe[1], "%s ", sync->name);
 	sync->size = status.st_size;
 	if (S_ISDIR(status.st_mode))
 		list_entries(path, sync->entries);
@@ -188,6 +193,37 @@ static void mail_that_cannot_be_synced_is_not_quarantined(void **state)
 	}
 }
 
+/* Writes the relay's tables from these routes. Returns the names of the synced files, in order. */
+static const char *sync_tables(const char *routes)
+{
+	static char names[256];
+	struct paths paths = {.net = "libre"};
+	struct reason error;
+
+	strcpy(paths.var, disk.root);
+	unlink(path_join(disk.root, "tables/routes").text);
+	fail_sync(0);
+	assert_int_equal(pipe(disk.pipe), 0);
+	assert_true(relay_tables_restore(&paths, text_bytes(routes), &error));
+	close(disk.pipe[1]);
+	memset(names, 0, sizeof names);
+	assert_true(read(disk.pipe[0], names, sizeof names - 1) > 0);
+	close(disk.pipe[0]);
+	return names;
+}
+
+/* Even after a power failure, no domain may be in relay_domains without a route. */
+static void syncs_each_of_the_relays_tables_before_writing_the_next(void **state)
+{
+	(void)state;
+	assert_string_equal(
+	        sync_tables(""), ".routes.new tables .table.new .table.new .table.new .routes.new milter ");
+	sync_tables("old.test" ROUTE);
+	assert_string_equal(sync_tables("new.test" ROUTE),
+	        ".routes.new tables relay_domains.lmdb transport.lmdb "
+	        ".routes.new milter relay_domains.lmdb ");
+}
+
 static void renames_new_state_db_only_after_sync(void **state)
 {
 	struct path path = path_join(disk.root, "state");
@@ -227,4 +263,5 @@ UNIT_MAIN(DISK_TEST(syncs_file_before_rename_and_directory_after),
         DISK_TEST(a_file_that_cannot_be_synced_does_not_replace_the_old_one),
         DISK_TEST(quarantined_mail_is_on_disk_with_its_envelope),
         DISK_TEST(mail_that_cannot_be_synced_is_not_quarantined),
+        DISK_TEST(syncs_each_of_the_relays_tables_before_writing_the_next),
         DISK_TEST(renames_new_state_db_only_after_sync), DISK_TEST(retries_state_db_change_until_synced))

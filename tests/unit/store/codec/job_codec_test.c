@@ -127,7 +127,7 @@ static void malformed_requests_are_refused(void **state)
 	        {JOB_HOME_PROBE, "{" HOP("'10.66.0.2'", "25", PIN "," PIN "," PIN "," PIN) "}"},
 	        {JOB_SIGN_ZONE,
 	                "{'zone':'a.test','unsigned_zone':{'serial':7,'expires_s':0,'records':'00f'}}"},
-	        {JOB_RECIPIENT_MAPS, "{'lists':[{'domain':'a.test','local_parts':['a b']}]}"},
+	        {JOB_RECIPIENT_MAPS, "{'lists':{}}"},
 	        {JOB_ROUTE_MAPS, "{'probe_hosts':[],'key':'aoqq','routes':[]}"},
 	        {JOB_ALERT, "{'subjects':[],'kind':'resolved'}"},
 	        {JOB_ALERT, "{'subjects':['a\\nb'],'kind':'resolved'}"},

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * The relay's lookup tables, in /var/lib/meshd/NET/tables. Blocking; runs as user meshd.
+ *
+ *   relay_domains.lmdb, transport.lmdb, probe.lmdb   for Postfix; see proto/relay/lookup_tables.h
+ *   milter/routes                                    for the milter; see agent/milter/route_file.h
+ *   routes, recipient_lists                          see store/codec/route_lines.h
+ *   writer.lock                                      held with flock() by every writer, including root's
+ * scripts
+ *
+ * Each update first stores `routes` or `recipient_lists`, and then generates all tables from those two files,
+ * so it also repairs a damaged table or an interrupted update.
+ *
+ * If `routes` is lost, only relay_tables_restore() writes anything: missing tables make Postfix defer mail,
+ * whereas empty ones would route queued mail by MX (SPEC 12.1).
+ *
+ * Each function sets the umask to 022. On failure, it returns false and sets `error`.
+ */
+#pragma once
+
+#include "proto/jobs.h"
+#include "store/os/paths.h"
+
+/* Merges `request` into the stored routes. The caller always frees `result`, which must be empty. */
+bool relay_tables_set_routes(const struct paths *paths, const struct route_maps_request *request,
+        struct route_maps_result *result, struct reason *error);
+
+/* Replaces all recipient lists. */
+bool relay_tables_set_recipients(
+        const struct paths *paths, const struct recipient_lists *lists, struct reason *error);
+
+/* Writes the tables from the stored routes or, if those are missing or empty, from root's `copy` of them. */
+bool relay_tables_restore(const struct paths *paths, struct bytes copy, struct reason *error);
