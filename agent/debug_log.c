@@ -152,6 +152,7 @@ char *debug_log_describe_job(const struct job_request *request)
 	append_subject(&fields, request->zone);
 	append_subject(&fields, request->spf.domain);
 	append_subject(&fields, request->outage.name);
+	append_subject(&fields, request->dns_update.name.text);
 	for (size_t i = 0; i < ARRAY_COUNT(addresses); i++) {
 		if (addresses[i]->length > 0)
 			append_subject(&fields, address_text(addresses[i]).text);

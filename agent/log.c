@@ -67,6 +67,7 @@ static const struct {
         [EVENT_CANARIES_FAIL] = {LOG_WARNING, "canaries_fail_at_relay", "relay test failed"},
         [EVENT_RELAY_LISTED] = {LOG_INFO, "relay_listed_for_dns_in_our_card", "relay selected for DNS"},
         [EVENT_RELAY_UNLISTED] = {LOG_NOTICE, "relay_left_out_of_dns_by_our_card", "relay excluded from DNS"},
+        [EVENT_DNS_UPDATED] = {LOG_NOTICE, "dns_updated", "DNS updated"},
         [EVENT_ZONE_WRITTEN] = {LOG_INFO, "zone_written", "zone written"},
         [EVENT_PROBE_CHANGED] = {LOG_INFO, "relay_probe_changed", "relay probe changed"},
         [EVENT_ZONE_FAILED] = {LOG_ERR, "zone_not_written", "zone not written"},

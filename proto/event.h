@@ -76,6 +76,9 @@ enum event_code {
 	EVENT_RELAY_LISTED, /* our card now wants the relay in DNS; `cause` is its status */
 	EVENT_RELAY_UNLISTED,
 
+	/* dns_command (SPEC 9.10) */
+	EVENT_DNS_UPDATED, /* the name in `domain` now has the addresses in `reason` */
+
 	/* Health */
 	EVENT_HEALTH_OK,
 	EVENT_HEALTH_FAILED,

@@ -231,6 +231,9 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 		        _("meshd is sending a test alert through this command. If the command fails, the\n"
 		          "alert is mailed to alert_to instead. If nothing arrives, run:\n"
 		          "  meshctl status\n"));
+	else if (json_array_size(new) > 0 && strcmp(setting, "dns_command") == 0)
+		print("%s", _("To see which records meshd will change, run:\n"
+		              "  meshctl dns\n"));
 	else if (json_array_size(new) > 0 && strcmp(setting, "alert_to") == 0)
 		print(_("meshd is sending a test alert to %s.\n"
 		        "If it doesn't arrive, check your mail server's log and run:\n"

@@ -41,6 +41,7 @@ static const struct event_text {
         {"warning_raised", TONE_UNSURE, N_("Warning:"), true},
         {"warning_cleared", TONE_GOOD, N_("Resolved:"), true},
         {"mx_changed", TONE_PLAIN, N_("The MX record for {domain} changed."), false},
+        {"dns_updated", TONE_PLAIN, N_("Updated the A records for {domain}."), false},
         {"canaries_arrive_through_relay", TONE_GOOD, N_("Test messages via {member} are arriving."), false},
         {"canaries_fail_at_relay", TONE_BAD, N_("Test messages via {member} are failing."), false},
         {"alert_raised", TONE_UNSURE, N_("Alert raised."), false},

@@ -73,6 +73,7 @@ struct spf_result {
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
 	bool has_indirect_mx; /* an included or redirected record authorizes the domain's MX hosts */
+	bool is_partly_read;  /* a lookup failed, so `has_indirect_mx` may be false in error */
 	/* Lookups left, in all and of those that may find no address (RFC 7208 4.6.4). 0 if unknown. */
 	unsigned spare_lookups, spare_voids4, spare_voids6;
 };

@@ -117,7 +117,7 @@ static const struct description {
                 N_("expected: quarantine DAYS MIB, with 1 to 3650 days and 1 to 1048576 MiB"),
                 N_("See meshd.conf(5) for the available settings.")},
         [CONFIG_BAD_COMMAND] = {"bad_command",
-                N_("expected: alert_command /PATH/PROGRAM [ARGUMENT...], without shell syntax"),
+                N_("expected a command as /PATH/PROGRAM [ARGUMENT...], without shell syntax"),
                 N_("Put the command in a script and use the script's path.")},
         [CONFIG_BAD_HOME] = {"bad_home",
                 N_("expected: home HOST PORT [pin HEX] [proxy] [container] [hidden]"),

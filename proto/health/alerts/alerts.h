@@ -93,7 +93,7 @@ struct alert {
 /* The two settings that say where alerts go. */
 struct alert_destination {
 	char to[MAIL_ADDRESS_MAX + 1];
-	char command[ALERT_COMMAND_SIZE];
+	char command[COMMAND_SETTING_SIZE];
 };
 
 /* Zero-initialize before use. */

@@ -54,6 +54,31 @@ bool static_mx_has_advice(const struct context *ctx, const struct health_inputs 
 	return wants_any && !static_mx_awaits_probe(inputs, serving, count);
 }
 
+bool static_mx_has_relay(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_host *host, const struct relay_health *serving, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (static_mx_should_list(ctx, inputs, &serving[i]) &&
+		        audited_host_has(host, &serving[i].relay->public[FAMILY_IPV4]))
+			return true;
+	}
+	return false;
+}
+
+const struct dns_update_request *static_mx_automatic_set(const struct health_inputs *inputs, const char *host)
+{
+	const struct dns_update *update = domain_auditor_update(inputs->auditor, host);
+
+	return update != NULL && update->is_automatic ? &update->wanted : NULL;
+}
+
+bool static_mx_is_updating(const struct health_inputs *inputs, const struct audited_host *host)
+{
+	const struct dns_update_request *set = static_mx_automatic_set(inputs, host->name);
+
+	return set != NULL && !audited_host_has_only(host, set->addresses, set->count);
+}
+
 static const struct relay_health *relay_at(const struct comparison *comparison, const struct address *address)
 {
 	for (unsigned i = 0; i < comparison->count; i++) {
@@ -194,6 +219,8 @@ static struct finding diagnose_host(
 		finding = finding_make(FINDING_MX_WRONG_NAME, NULL, NULL);
 	else if (finding.code == FINDING_PENDING)
 		return finding;
+	else if (static_mx_is_updating(comparison->inputs, host))
+		return finding_pending("dns_command", NULL);
 	else if (!static_mx_has_advice(
 	                 comparison->ctx, comparison->inputs, comparison->serving, comparison->count))
 		return finding_pending("relays", NULL);
@@ -226,6 +253,8 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
 static struct finding find_mismatch(const struct comparison *comparison, const struct audited_domain *entry,
         const struct audited_host *host)
 {
+	bool is_manual = !static_mx_is_updating(comparison->inputs, host);
+
 	for (unsigned i = 0; i < comparison->count; i++) {
 		const struct relay_health *relay = &comparison->serving[i];
 		const struct address *address = &relay->relay->public[FAMILY_IPV4];
@@ -234,13 +263,14 @@ static struct finding find_mismatch(const struct comparison *comparison, const s
 		                  static_mx_should_list(comparison->ctx, comparison->inputs, relay);
 		struct finding finding;
 
-		if (is_listed && !static_mx_is_eligible(relay))
+		if (is_manual && is_listed && !static_mx_is_eligible(relay))
 			finding = wrong_addresses(
 			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
 		else if ((is_listed || is_missing) && lacks_pin(host, relay))
 			finding = finding_with_detail(
 			        finding_make(FINDING_TLSA_MISMATCH, relay->relay->key, NULL), "relay");
-		else if (is_missing && !static_mx_awaits_pin(comparison->ctx, entry, host, relay))
+		else if (is_manual && is_missing &&
+		         !static_mx_awaits_pin(comparison->ctx, entry, host, relay))
 			finding = wrong_addresses("missing", relay);
 		else
 			continue;

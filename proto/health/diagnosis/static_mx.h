@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Checks static MX hosts: names for us outside the pools, such as KEY16.DOMAIN, whose address records the
- * operator maintains by hand (SPEC 9.10). No publisher keeps them current, so this module compares the
+ * operator or dns_command maintains (SPEC 9.10). No publisher keeps them current, so this module compares the
  * addresses found by the domain audit with our relays and reports what the records should be.
  *
  * A relay that is merely down is not an error here: senders try the next address, and canaries report it.
@@ -40,6 +40,20 @@ const uint8_t *static_mx_pin(const struct relay_health *relay);
  */
 bool static_mx_awaits_pin(const struct context *ctx, const struct audited_domain *entry,
         const struct audited_host *host, const struct relay_health *relay);
+
+/*
+ * Returns true if `host` lists a relay that it should. If not, mail is failing, and waiting for a pin would
+ * only prolong that.
+ */
+bool static_mx_has_relay(const struct context *ctx, const struct health_inputs *inputs,
+        const struct audited_host *host, const struct relay_health *serving, unsigned count);
+
+/* Returns the A records that dns_command keeps at `host`, or NULL if they are up to the operator for now. */
+const struct dns_update_request *static_mx_automatic_set(
+        const struct health_inputs *inputs, const char *host);
+
+/* Returns true if dns_command is about to change the A records of `host`. */
+bool static_mx_is_updating(const struct health_inputs *inputs, const struct audited_host *host);
 
 /* Returns true if we have addresses to suggest. Otherwise, a remedy would leave the MX host with none. */
 bool static_mx_has_advice(const struct context *ctx, const struct health_inputs *inputs,

@@ -249,7 +249,7 @@ static void expect_lost_path(enum node_index remover, enum node_index removed)
 	cluster.nodes[LUZ].settings.friend_count = cluster.nodes[ANA].settings.friend_count = 0;
 	cluster_add_friend(LUZ, EVA);
 	cluster_add_friend(ANA, EVA);
-	snprintf(cluster.nodes[LUZ].settings.alert_command, ALERT_COMMAND_SIZE, "notify");
+	snprintf(cluster.nodes[LUZ].settings.alert_command, COMMAND_SETTING_SIZE, "notify");
 	cluster_start();
 	assert_non_null(cluster_warning(LUZ, FINDING_SINGLE_PATH_TO_PUBLISHERS));
 	remove_friend(remover, removed);
