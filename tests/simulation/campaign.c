@@ -49,6 +49,7 @@ static void print_failure(const struct simulation_options *options, int status)
 	if (options->short_queue)
 		printf(" --short-queue");
 	printf("%s%s", options->plain ? " --plain" : "", options->no_pool ? " --no-pool" : "");
+	printf("%s", options->dns_command ? " --dns-command" : "");
 	if (options->dead_relay)
 		printf(" --dead-relay");
 	if (options->siege)

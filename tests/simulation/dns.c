@@ -59,8 +59,12 @@ unsigned dns_zone_count(const struct world *world)
 	return world->pool_count > 0 ? world->pool_count : 1;
 }
 
-static const char *zone_name(const struct world *world, unsigned zone)
+static const char *zone_name(const struct world *world, unsigned zone, const uint8_t key[KEY_SIZE])
 {
+	for (unsigned i = 0; i < world->node_count && world->has_dns_command; i++) {
+		if (!world->nodes[i].is_byzantine && memcmp(world->nodes[i].key, key, KEY_SIZE) == 0)
+			return world->nodes[i].first_domain;
+	}
 	return world->pool_count > 0 ? world->pools[zone].name : STATIC_ZONE;
 }
 
@@ -69,7 +73,7 @@ struct domain_name member_host(const struct world *world, unsigned pool, const u
 	struct domain_name host;
 
 	/* Avoids snprintf() on this hot path. Pool names are short enough to fit. */
-	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), zone_name(world, pool));
+	stpcpy(stpcpy(stpcpy(host.text, key16_text(key).text), "."), zone_name(world, pool, key));
 	return host;
 }
 
@@ -412,7 +416,7 @@ enum dns_status resolve_host(
 	if (entry->expires_ms <= world->now_ms) {
 		unsigned zone = 0;
 
-		while (zone < dns_zone_count(world) && !is_within(host, zone_name(world, zone)))
+		while (zone < world->pool_count && !is_within(host, world->pools[zone].name))
 			zone++;
 		if (zone == dns_zone_count(world))
 			return DNS_NXDOMAIN;

@@ -13,6 +13,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/static_mx.h"
 
 enum {
 	MESSAGE_KIB = 20,
@@ -83,24 +84,32 @@ static void run_mx_lookup(const struct job_call *call)
 }
 
 /* Adds the MX hosts whose first label is the member's KEY16, with the addresses that were set by hand. */
+static struct audited_host resolve_static_host(
+        const struct job_call *call, const char *name, unsigned preference)
+{
+	struct audited_host host = {.preference = (uint16_t)preference, .status = MX_HOST_STATIC};
+	struct address_set addresses;
+
+	SET_TEXT(host.name, name);
+	dns_query_server(call->world, 0, 0, name, &addresses);
+	host.address_count = addresses.count;
+	memcpy(host.addresses, addresses.list, addresses.count * sizeof *addresses.list);
+	return host;
+}
+
 static void audit_static_hosts(const struct job_call *call, const struct domain *domain)
 {
 	struct domain_audit *audit = &call->result->domain_audit;
+	struct domain_name own = member_host(call->world, 0, call->node->key);
 
 	for (const struct domain_mx *mx = domain->mx; mx < domain->mx + domain->mx_count; mx++) {
-		struct address_set addresses;
-		struct audited_host *host;
-
-		if (strncmp(mx->host, call->request->own_label, KEY_POOL_LENGTH) != 0)
-			continue;
-		host = array_add(&audit->hosts, &audit->host_count, sizeof *host);
-		SET_TEXT(host->name, mx->host);
-		host->preference = (uint16_t)mx->preference;
-		host->status = MX_HOST_STATIC;
-		dns_query_server(call->world, 0, 0, mx->host, &addresses);
-		host->address_count = addresses.count;
-		memcpy(host->addresses, addresses.list, addresses.count * sizeof *addresses.list);
+		if (strncmp(mx->host, call->request->own_label, KEY_POOL_LENGTH) == 0)
+			*(struct audited_host *)array_add(&audit->hosts, &audit->host_count,
+			        sizeof *audit->hosts) = resolve_static_host(call, mx->host, mx->preference);
 	}
+	if (strcmp(own.text + KEY_POOL_LENGTH + 1, domain->name) == 0 &&
+	        audit_find_host(audit, own.text) == NULL)
+		audit->planned = resolve_static_host(call, own.text, 0);
 }
 
 /* Simulated domains have one name server and no external MX host that rejects their mail. */
@@ -116,6 +125,12 @@ static void run_domain_audit(const struct job_call *call)
 	server->has_answered = domain == NULL || domain->outage_until_ms <= call->world->now_ms;
 	if (domain != NULL && server->has_answered && call->world->pool_count == 0)
 		audit_static_hosts(call, domain);
+}
+
+static void run_dns_update(const struct job_call *call)
+{
+	if (!static_mx_update(call->world, call->node, &call->request->dns_update))
+		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("update failed: SERVFAIL"));
 }
 
 static void run_host_lookup(const struct job_call *call)
@@ -550,6 +565,7 @@ void job_run(
 	        [JOB_DELEGATION] = run_delegation,
 	        [JOB_POOL_DNSSEC] = run_pool_dnssec,
 	        [JOB_DOMAIN_AUDIT] = run_domain_audit,
+	        [JOB_DNS_UPDATE] = run_dns_update,
 	        [JOB_RECIPIENTS] = run_recipients,
 	        [JOB_RECIPIENT_MAPS] = run_recipient_maps,
 	        [JOB_ROUTE_MAPS] = run_route_maps,

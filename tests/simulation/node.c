@@ -520,6 +520,8 @@ static void load_settings(struct world *world, struct node *node)
 	memcpy(settings.name, node->name, sizeof node->name);
 	set_public_address(node, &settings);
 	set_pools(world, node, &settings);
+	if (world->has_dns_command)
+		strcpy(settings.dns_command, "update");
 	list_members(world, node, &settings, &lists);
 	list_domains(world, node, &settings, &lists);
 	core_settings(node->core, node_now(world, node), &settings);

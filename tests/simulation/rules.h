@@ -44,6 +44,10 @@ enum rule {
 	RULE_BROKEN_WITHDRAWN,
 	RULE_DEPARTED_WITHDRAWN,
 
+	/* dns_command: static_mx.h. */
+	RULE_NEVER_EMPTIED,
+	RULE_FEW_UPDATES,
+
 	/* Alerts and status: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,
 	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */

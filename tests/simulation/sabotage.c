@@ -10,12 +10,14 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/static_mx.h"
 
 enum {
 	HONEST_UNTIL_MS = 50 * MINUTE, /* after the founders' setup, before the first incident */
 	UNUSED_ADDRESS = INTERNET_SPARE_FIRST - 1,
 	RRSET_TOO_LARGE = 101,
 	LOG_REPEATS = 100,
+	UPDATE_REPEATS = 10,
 };
 
 /* An intercepted effect. */
@@ -125,6 +127,18 @@ static void keep_routes_open(struct interception *caught)
 
 	for (unsigned i = 0; i < count; i++)
 		routes[i].state = ROUTE_ACTIVE;
+}
+
+static void empty_the_name(struct interception *caught)
+{
+	if (is_job(caught, JOB_DNS_UPDATE))
+		caught->effect->request->dns_update.count = 0;
+}
+
+static void repeat_updates(struct interception *caught)
+{
+	for (unsigned i = 0; i < UPDATE_REPEATS && is_job(caught, JOB_DNS_UPDATE); i++)
+		static_mx_update(caught->world, caught->node, &caught->effect->request->dns_update);
 }
 
 /* Drops former relays from the ingress roster. */
@@ -325,6 +339,9 @@ static const struct saboteur {
         [RULE_BROKEN_WITHDRAWN] = {freeze_zone, "break-relay-rules", FOUNDERS_ONLY},
         [RULE_DEPARTED_WITHDRAWN] = {freeze_zone, "leave", FOUNDERS_ONLY},
 
+        [RULE_NEVER_EMPTIED] = {empty_the_name, "drain", FOUNDERS_ONLY},
+        [RULE_FEW_UPDATES] = {repeat_updates, "drain", FOUNDERS_ONLY},
+
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
         [RULE_DEAD_RELAY_REPORTED] = {drop_log, QUIET, FOUNDERS_ONLY},
         [RULE_NO_FALSE_OK] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
@@ -356,6 +373,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->mild = saboteur->population != WITH_NEWCOMERS;
 	options->short_queue = rule == RULE_EXPIRY_REPORTED;
 	options->dead_relay = rule == RULE_DEAD_RELAY_REPORTED;
+	options->dns_command = rule == RULE_NEVER_EMPTIED || rule == RULE_FEW_UPDATES;
 	options->nodes = SIMULATION_NODES_MIN + 1;
 	options->days = 0.2;
 	return saboteur->intercept != NULL;

@@ -192,6 +192,12 @@ struct node {
 	struct address configured_public; /* lags behind `public` after a change of address */
 	struct address static_addresses[CARD_SELECTED_MAX]; /* its MX host's addresses, without a pool */
 	unsigned static_address_count;
+	const char *first_domain; /* the one that it started with, even if that has moved */
+	struct provider {
+		int64_t down_until_ms;
+		unsigned incarnation; /* of the meshd that made the runs counted in `full_ms` */
+		int64_t full_ms;      /* when those runs are paid off, at one every ten minutes */
+	} provider;                   /* its DNS provider, if it uses dns_command */
 
 	/* Alerts that the operator has received, per local domain. */
 	bool is_alerted[WORLD_DOMAINS_MAX];    /* an alert is active */
@@ -288,7 +294,8 @@ struct world {
 	struct domain domains[WORLD_DOMAINS_MAX];
 	unsigned domain_count;
 	struct pool pools[POOLS_MAX];
-	unsigned pool_count; /* 0: see static_mx.h */
+	unsigned pool_count;  /* 0: see static_mx.h */
+	bool has_dns_command; /* likewise */
 	struct internet_host internet[INTERNET_SIZE];
 	unsigned last_public; /* last byte of the address that was assigned last */
 
