@@ -133,6 +133,13 @@ def test_finds_our_mx_in_an_included_record(look_up, name, is_found):
     assert found.get("has_indirect_mx", False) == is_found
 
 
+def test_reports_an_include_that_could_not_be_read(net, look_up):
+    record = f"v=spf1 include:ours.{DOMAIN} -all"
+    assert not look_up(record, senders=())["is_partly_read"]
+    net.tamper[RESOLVER] = failing("TXT")
+    assert look_up(record, senders=())["is_partly_read"]
+
+
 def test_merges_duplicate_records(look_up):
     found = look_up(f"v=spf1 ip4:{EXIT} mx -all", f"v=spf1 mx redirect=no.{DOMAIN}")
     wanted = found["wanted"].split()

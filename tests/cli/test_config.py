@@ -16,6 +16,12 @@ def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
     assert "is not set" in server.ok("config", "get", "alert_to")
 
 
+def test_dns_command_needs_a_path_and_names_the_next_step(server):
+    assert "  meshctl dns\n" in server.ok("config", "set", "dns_command", "/bin/update ns1.example")
+    assert "without shell syntax" in server.refuses("config", "set", "dns_command", "update")
+    assert "dns_command /bin/update ns1.example\n" in server.read("meshd.conf")
+
+
 @pytest.mark.parametrize(
     "line", ["alert_to Me@{}", "helo_name {}", "home {} 26", "pool {}", "public_address {}"]
 )
