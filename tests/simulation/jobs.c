@@ -121,6 +121,7 @@ static void run_domain_audit(const struct job_call *call)
 
 	audit->security = DELEGATION_UNSIGNED;
 	audit->dane.status = DANE_UNSIGNED;
+	SET_TEXT(audit->zone, call->request->zone);
 	SET_TEXT(server->name, "ns.registrar.example");
 	server->has_answered = domain == NULL || domain->outage_until_ms <= call->world->now_ms;
 	if (domain != NULL && server->has_answered && call->world->pool_count == 0)
