@@ -5,6 +5,7 @@
 
 #include "proto/core_view.h"
 #include "tests/simulation/dns.h"
+#include "tests/simulation/friend_removals.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/operators.h"
 
@@ -50,15 +51,25 @@ static void on_reading_status(struct world *world, void *subject, uint64_t unuse
 	        on_reading_status, node, unused);
 }
 
-void static_mx_publish(struct world *world, struct node *node)
+static void list_planned_relays(const struct world *world, struct node *node)
 {
-	enum stream before = random_switch(world, STREAM_COMMANDS);
-
 	node->static_address_count = 0; /* replaces anything that dns_command has written */
 	for (const struct node *relay = world->nodes; relay < world->nodes + world->node_count; relay++) {
 		if ((relay == node || node->planned_friends[relay->index]) &&
 		        operator_can_use(world, relay) && node->static_address_count < CARD_SELECTED_MAX)
 			node->static_addresses[node->static_address_count++] = relay->public;
+	}
+}
+
+void static_mx_publish(struct world *world, struct node *node)
+{
+	enum stream before = random_switch(world, STREAM_COMMANDS);
+
+	list_planned_relays(world, node);
+	if (node->static_address_count ==
+	        0) { /* they have all left, and nobody adds an MX without addresses */
+		friend_removals_plan_friends(world);
+		list_planned_relays(world, node);
 	}
 	schedule_in(world, HOUR, on_reading_status, node, 0);
 	random_switch(world, before);
