@@ -63,6 +63,8 @@ def test_the_documents_and_the_completions_are_installed(debian):
     for name in ("README.md", "doc/reference/spam.md", "doc/es/how-to/vpn.md", "doc/meshctl.schema.json"):
         assert f"/usr/share/doc/meshd/{name}" in files
     assert "/usr/sbin/meshd-milter" in files and "/usr/share/man/man8/meshd-milter.8.gz" in files
+    debian.sh("which nsupdate && test -x /usr/share/meshd/dns-update-rfc2136.sh")
+    assert "/usr/share/doc/meshd/doc/examples/dns-update-lexicon.sh" in files
     assert "/usr/share/bash-completion/completions/meshctl" in files
     assert "/usr/share/zsh/vendor-completions/_meshctl" in files
 
