@@ -40,7 +40,7 @@ static bool is_wanted(const struct lookup_table *wanted, MDB_val key)
 	               by_name_at) != NULL;
 }
 
-/* This and the next two functions return 0, an errno or a negative LMDB code. */
+/* This and the next three functions return 0, an errno or a negative LMDB code. */
 static int delete_unwanted(MDB_txn *txn, MDB_dbi dbi, const struct lookup_table *wanted)
 {
 	MDB_cursor *cursor;
@@ -72,14 +72,28 @@ static int put_changed(MDB_txn *txn, MDB_dbi dbi, const struct lookup_table *wan
 	return error;
 }
 
+/* Runs one transaction. With MDB_RDONLY in `flags`, it fails if the table needs any change. */
+static int apply(MDB_env *env, unsigned flags, const struct transaction *todo)
+{
+	MDB_txn *txn;
+	MDB_dbi dbi;
+	int error;
+
+	if ((error = mdb_txn_begin(env, NULL, flags, &txn)) != 0 ||
+	        (error = mdb_dbi_open(txn, NULL, 0, &dbi)) != 0 ||
+	        (error = delete_unwanted(txn, dbi, todo->wanted)) != 0)
+		return error;
+	if (todo->change == TABLE_MATCH && (error = put_changed(txn, dbi, todo->wanted)) != 0)
+		return error;
+	return mdb_txn_commit(txn);
+}
+
 /* Frees nothing, and holds the lock until the process exits. */
 static int transact(const struct transaction *todo)
 {
 	/* Every page may be copied once. Postfix enlarges its own map when a table outgrows it. */
 	const size_t map_size = 2 * todo->file_size + (size_t)todo->wanted->count * ENTRY_SPACE + SPARE_SPACE;
 	MDB_env *env;
-	MDB_txn *txn;
-	MDB_dbi dbi;
 	int error, fd;
 
 	if ((error = mdb_env_create(&env)) != 0 || (error = mdb_env_set_mapsize(env, map_size)) != 0 ||
@@ -88,15 +102,11 @@ static int transact(const struct transaction *todo)
 		return error;
 	if (fcntl(fd, F_SETLKW, &(struct flock){.l_type = F_WRLCK, .l_whence = SEEK_SET}) != 0)
 		return errno;
-	if ((error = mdb_txn_begin(env, NULL, 0, &txn)) != 0 ||
-	        (error = mdb_dbi_open(txn, NULL, 0, &dbi)) != 0 ||
-	        (error = delete_unwanted(txn, dbi, todo->wanted)) != 0)
+	/* Writing to a damaged page can succeed and yet lose entries, so check the result. */
+	if ((error = apply(env, 0, todo)) != 0 || (error = apply(env, MDB_RDONLY, todo)) != 0)
 		return error;
-	if (todo->change == TABLE_MATCH && (error = put_changed(txn, dbi, todo->wanted)) != 0)
-		return error;
-	error = mdb_txn_commit(txn);
 	/* A commit without changes syncs nothing, not even the header of a new file. */
-	return error == 0 && todo->file_size == 0 ? mdb_env_sync(env, 1) : error;
+	return todo->file_size == 0 ? mdb_env_sync(env, 1) : 0;
 }
 
 /* Runs transact() in a child, because a damaged file can crash LMDB. Returns 0 or an errno. */

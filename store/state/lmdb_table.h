@@ -16,7 +16,8 @@ enum table_change {
 
 /*
  * Updates the file `name` in `directory` from `wanted`, in a child process. Waits for any reader's lock. The
- * caller must exclude other writers. On failure, returns false, sets errno and leaves the table unchanged.
+ * caller must exclude other writers. On failure, returns false and sets errno; an undamaged table is
+ * left unchanged.
  */
 bool lmdb_table_write(
         const char *directory, const char *name, const struct lookup_table *wanted, enum table_change change);

@@ -5,8 +5,7 @@
  *   relay_domains.lmdb, transport.lmdb, probe.lmdb   for Postfix; see proto/relay/lookup_tables.h
  *   milter/routes                                    for the milter; see agent/milter/route_file.h
  *   routes, recipient_lists                          see store/codec/route_lines.h
- *   writer.lock                                      held with flock() by every writer, including root's
- * scripts
+ *   writer.lock                                      every writer holds it with flock()
  *
  * Each update first stores `routes` or `recipient_lists`, and then generates all tables from those two files,
  * so it also repairs a damaged table or an interrupted update.
