@@ -14,7 +14,7 @@ import ssl
 import pytest
 
 from tests.e2e.homes import add_policyd_spf
-from tests.support import schema
+from tests.support import listings, schema
 from tests.support.community import RELAY_CONFIG, RELAY_LOG, SECONDS, Community, finding_names
 from tests.support.router import Router
 from tests.support.sandbox import wait_until
@@ -320,8 +320,15 @@ def test_queued_outbound_mail_fills_the_quota(community):
 
 
 def test_does_not_send_blocked_friends_queued_mail(community):
-    """SPEC 8.15"""
-    assert "will bounce" in community.run("rosa", "meshctl block luz")
+    """SPEC 8.15. The first attempt misses the mail, and the second one's listing fails."""
+    rosa = community["rosa"]
+    wrappers = rosa.path("/usr/local/sbin")
+    with listings.spoiled(listings.MISS, 1, 2, directory=wrappers):
+        assert "will bounce" not in community.run("rosa", "meshctl block luz")
+    with listings.spoiled(listings.FAIL, 2, directory=wrappers):
+        assert "could not stop" in rosa.sh("meshctl block luz", check=False)
+    with listings.spoiled(listings.MISS, 1, directory=wrappers):
+        assert "will bounce" in community.run("rosa", "meshctl block luz")
     community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     community["rosa"].sh(f"postqueue -c {RELAY_CONFIG} -f")
     community.wait_for_output("rosa", f"grep -c status=force-expired {RELAY_LOG}", "2")

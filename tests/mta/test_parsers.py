@@ -44,7 +44,9 @@ class TestPostfixQueue:
             request.write_text(json.dumps({"domains": domains}))
             options = "--slurpfile", "request", request, "--arg", "output", output, "--arg", "routes", routes
             lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
-            return json.loads(lines[0]) if lines and output != "directions" else lines
+            return (
+                json.loads(lines[0]) if lines and output != "directions" and "-ids" not in output else lines
+            )
 
         return read
 
@@ -179,6 +181,16 @@ class TestPostfixQueue:
 
         active, deferred = message("active"), message("deferred", delay_reason="refused")
         assert read(active + deferred, output) == read(deferred, output) != read("", output)
+
+    def test_acts_on_the_later_of_two_listings(self, read):
+        def message(queue, *recipients):
+            return json.dumps(self.MESSAGE | {"queue_name": queue, "recipients": recipients})
+
+        to = {"address": "b@sol.test"}
+        assert read(message("deferred", to) + message("active", to), "deferred-ids") == []
+        assert read(message("active", to) + message("deferred", to), "deferred-ids") == ["A1"]
+        assert read(message("hold") + message("active"), "delivered-ids") == []
+        assert read(message("hold", to) + message("deferred", to), "held-ages") == []
 
     def test_reads_an_empty_queue(self, read):
         assert read("") == []

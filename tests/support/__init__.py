@@ -9,6 +9,12 @@ seed.py       seeds for random tests, from a hash of the code that they test
 touched.py    the tests that a change can affect
 jobs.py       requests and results of `meshd --job`
 golden.py     golden file comparison
+listings.py   makes `postqueue -j` miss mail or fail
+languages.py  the messages and documents in each language
+schema.py     checks `meshctl --json` against its schema
+remedy.py     parses a remedy into prose, commands and DNS records
+dns_table.py  reads `meshctl dns`, and edits a zone as an operator would
+skipping_clock.py  skips the waits for a server's timers
 dying.py      kills a script's child processes, one per run
 smtp.py       SMTP client
 control.py    a scripted control socket
