@@ -11,8 +11,9 @@
  * the last delivery. This covers outages shorter than the probe interval, and deliveries that were still
  * timing out during the last flush.
  *
- * A pending flush waits for a fresh queue listing, so that only domains with mail are flushed, and for the
- * member's current next hop to reach the MTA's lookup tables.
+ * A flush covers the domains that have mail in the latest queue listing, and waits only for the member's
+ * current next hop to reach the MTA's lookup tables. A recovery also starts a new listing, which is slow on a
+ * long queue. Any further domains are flushed when they appear, without retrying the others again.
  *
  * This module has no timer; it reacts to the results of other modules' jobs.
  *
@@ -37,6 +38,6 @@ void queue_flush_fini(struct queue_flush *flush);
 void queue_flush_run(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
         const struct route_maps *maps, const struct home_monitor *homes, const struct queue_monitor *queue);
 
-/* Fills in a JOB_FLUSH request for the member's domains with queued mail. Returns false if there are none. */
-bool queue_flush_prepare(struct context *ctx, const struct routes *routes, const struct queue_monitor *queue,
-        const uint8_t member[KEY_SIZE], struct job_request *request);
+/* Fills in a JOB_FLUSH request for the member's domains that await a flush. Returns false if none does. */
+bool queue_flush_prepare(struct queue_flush *flush, struct context *ctx, const struct routes *routes,
+        const struct queue_monitor *queue, const uint8_t member[KEY_SIZE], struct job_request *request);

@@ -169,7 +169,86 @@ static void another_outage_restarts_the_wait_for_the_second_flush(void **state)
 	assert_int_equal(flushes_in(3 * MINUTE_MS), 1);
 }
 
+/* Starts with mail for luz.test but not shop.test, and ends an outage during a slow listing. */
+static void return_during_a_listing(void)
+{
+	rig_send_card(&luz, "luz.test\nshop.test\n");
+	start_with_queued_mail();
+	rig.world.home_status = HOME_UNREACHABLE;
+	rig_pass(5 * MINUTE_MS);
+	rig.world.hangs[JOB_QUEUE] = true;
+	rig_pass(MINUTE_MS);
+	rig.world.home_status = HOME_GOOD;
+	rig_pass(30 * SECOND_MS);
+}
+
+static void assert_flushed_only(unsigned flushes, const char *domain)
+{
+	const struct domain_list *flushed = &rig.record.latest[JOB_FLUSH].domains;
+
+	assert_int_equal(rig.record.jobs[JOB_FLUSH], flushes);
+	assert_int_equal(flushed->count, 1);
+	assert_string_equal(flushed->names[0], domain);
+}
+
+static void flushes_listed_mail_at_once_and_only_once(void **state)
+{
+	(void)state;
+	return_during_a_listing();
+	assert_flushed_only(1, "luz.test");
+	rig_finish_job(JOB_QUEUE);
+	rig_finish_job(JOB_QUEUE);
+	assert_flushed_only(1, "luz.test");
+}
+
+static void flushes_another_domain_when_the_running_listing_ends(void **state)
+{
+	(void)state;
+	return_during_a_listing();
+	rig_queue("shop.test", 1);
+	rig_finish_job(JOB_QUEUE);
+	assert_flushed_only(2, "shop.test");
+}
+
+static void flushes_a_domain_that_the_running_listing_was_too_early_for(void **state)
+{
+	(void)state;
+	return_during_a_listing();
+	rig_finish_job(JOB_QUEUE);
+	rig_queue("shop.test", 1);
+	rig_finish_job(JOB_QUEUE);
+	assert_flushed_only(2, "shop.test");
+}
+
+static void flushes_another_domain_after_a_failed_listing(void **state)
+{
+	(void)state;
+	return_during_a_listing();
+	rig_queue("shop.test", 1);
+	rig.world.fails[JOB_QUEUE] = true;
+	rig.world.hangs[JOB_QUEUE] = false;
+	rig_finish_job(JOB_QUEUE);
+	rig.world.fails[JOB_QUEUE] = false;
+	rig_pass(15 * SECOND_MS);
+	assert_flushed_only(2, "shop.test");
+}
+
+static void leaves_mail_that_is_deferred_after_the_recovery_to_the_mta(void **state)
+{
+	(void)state;
+	return_during_a_listing();
+	rig.world.hangs[JOB_QUEUE] = false;
+	rig_finish_job(JOB_QUEUE);
+	rig_queue("shop.test", 1);
+	assert_int_equal(flushes_in(2 * MINUTE_MS), 0);
+}
+
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
+        RIG_TEST(flushes_listed_mail_at_once_and_only_once),
+        RIG_TEST(flushes_another_domain_when_the_running_listing_ends),
+        RIG_TEST(flushes_a_domain_that_the_running_listing_was_too_early_for),
+        RIG_TEST(flushes_another_domain_after_a_failed_listing),
+        RIG_TEST(leaves_mail_that_is_deferred_after_the_recovery_to_the_mta),
         RIG_TEST(endless_refresh_requests_cause_few_flushes), RIG_TEST(flushes_after_outage_missed_by_probes),
         RIG_TEST(flushes_after_server_restart_missed_by_probes),
         RIG_TEST(flushes_again_for_a_delivery_that_fails_after_the_recovery),
