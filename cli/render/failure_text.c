@@ -42,6 +42,7 @@ static const struct code_text failure_texts[] = {
         {"servers-disagree", N_("the name servers disagree")},
         {"no-mx", N_("no MX record")},
         {"no-root-key", N_("the root trust anchor is missing; install dns-root-data")},
+        {"port-53-blocked", N_("no root server answers, so port 53 is blocked or redirected")},
         {"null-mx", N_("null MX: the domain does not accept mail")},
         {"alias", N_("the name is an alias (CNAME)")},
         {"proxied", N_("the DNS provider substituted this name for a proxied host")},

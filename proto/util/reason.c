@@ -49,6 +49,7 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_ALIAS] = "alias",
         [FAILURE_PROXIED] = "proxied",
         [FAILURE_NO_ROOT_KEY] = "no-root-key",
+        [FAILURE_PORT_53_BLOCKED] = "port-53-blocked",
 };
 
 struct reason failure_reason(enum failure failure)

@@ -15,7 +15,7 @@ MACHINES = (
     "debian_postfix,only_127_on_lo,backup_mx_for_third_party,cloudflare,certificate_goes_missing",
     "yunohost",
     "upgrade_restores_port_25,floating_address,only_127_on_lo_in_nftables",
-    "mailcow,carrier_grade_nat,front_outlives_postfix,firewall_reload_flushes_nat",
+    "mailcow,carrier_grade_nat,front_outlives_postfix,firewall_reload_flushes_nat,port_53_redirected",
     "published_without_an_address,ufw",
     "published_at_loopback",
     "open_relay_by_ipv6",

@@ -489,6 +489,16 @@ def resolver_answers_for_the_host(host):
     host.sh("systemctl start unbound; echo nameserver 127.0.0.53 >/etc/resolv.conf")
 
 
+@trait(needs="no_relay")
+def port_53_redirected(host):
+    """The router sends every DNS query to the LAN's resolver, as guides for Pi-hole recommend."""
+    for protocol in "udp", "tcp":
+        host.sh(
+            f"nft 'add table ip pihole; add chain ip pihole out {{ type nat hook output priority -100; }}; "
+            f"add rule ip pihole out ip daddr != 127.0.0.0/8 {protocol} dport 53 dnat to {RESOLVER}'"
+        )
+
+
 @trait(cause="resolver", finding="resolver_down")
 def resolver_dies(host):
     yield
