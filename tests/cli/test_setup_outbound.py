@@ -77,10 +77,6 @@ class Setup:
     def password(self):
         return (self.etc / "smarthost-password").read_text().strip()
 
-    def server_file(self, path, text):
-        (self.directory / path).parent.mkdir(parents=True, exist_ok=True)
-        (self.directory / path).write_text(text)
-
 
 @pytest.fixture
 def setup(build, tmp_path):

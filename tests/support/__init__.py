@@ -25,6 +25,9 @@ apparmor.py   Ubuntu's restrictions on WireGuard, for such a host
 vpn_monitor.py  checks that an installed VPN monitor goes quiet and still makes repairs
 world.py      a small Internet: registrar, resolver, external sender
 router.py     a home router with NAT in that Internet
+dnssec.py     a signed root, validating resolvers and DANE senders for the world
+mta_sts.py    a policy's web server, and a sender that enforces it
+spf_policy.py a strict SPF check for a receiver's Postfix
 acme.py       a certificate authority for the world
 browser.py    headless Chromium
 prometheus.py a real Prometheus with our rules

@@ -192,13 +192,6 @@ static void execute_all_effects(void)
 	}
 }
 
-void host_shut_down(struct host *host)
-{
-	core_stop(host->core, network_now);
-	execute_all_effects();
-	host_stop(host);
-}
-
 void network_run(int64_t duration_ms)
 {
 	int64_t end_ms = network_now.mono_ms + duration_ms;

@@ -48,9 +48,6 @@ void host_reload(struct host *host);
 /* Destroys the core, and closes its connections at the other ends. */
 void host_stop(struct host *host);
 
-/* Like host_stop(), but notifies peers first. */
-void host_shut_down(struct host *host);
-
 /* Lets `duration_ms` pass. Each core is woken exactly at its deadlines. */
 void network_run(int64_t duration_ms);
 
