@@ -40,6 +40,8 @@ from tests.support import sandbox
 
 pytestmark = [pytest.mark.namespaces(seconds=5), pytest.mark.usefixtures("net")]
 
+BEHIND_NAT = "198.51.100.99"  # a public address that is not on this machine
+
 
 # --- The pool ---
 
@@ -85,7 +87,7 @@ def test_pool_is_undelegated_only_if_the_parent_says_so(net, delegation):
     assert (delegation()["status"], delegation()["reason"]) == ("failed", "REFUSED")
 
 
-@pytest.mark.parametrize("server, asked_at", [(ONE, ONE), (PUBLIC, "127.0.0.1")])
+@pytest.mark.parametrize("server, asked_at", [(ONE, ONE), (BEHIND_NAT, "127.0.0.1")])
 def test_transfers_parent_zone_from_server_that_also_hosts_pool(net, delegation, server, asked_at):
     def in_parts(response, is_tcp):
         if dns.rdatatype.to_text(response.question[0].rdtype) != "AXFR":
@@ -95,7 +97,7 @@ def test_transfers_parent_zone_from_server_that_also_hosts_pool(net, delegation,
             part.sections = [response.question if part is parts[0] else [], [rrset], [], []]
         return parts[:length]
 
-    configure(f"public_address {PUBLIC}")
+    configure(f"public_address {BEHIND_NAT}")
     host(net, {server: name_servers(POOL, TWO)}, "club.example")
     net.zones[asked_at] = [*net.zones[server], Zone(POOL, f"@ NS own\nown A {THREE}")]
     net.tamper[asked_at] = in_parts
@@ -105,6 +107,16 @@ def test_transfers_parent_zone_from_server_that_also_hosts_pool(net, delegation,
             shared_parent,
             [address],
         )
+
+
+@pytest.mark.parametrize("public, is_behind_nat", [(PUBLIC, False), (BEHIND_NAT, True)])
+def test_own_name_server_is_tested_on_loopback_only_behind_nat(net, delegation, public, is_behind_nat):
+    """SPEC 10.7: a server that is still bound to an old address answers on loopback, but not to senders."""
+    configure(f"public_address {public}")
+    net.register(name_servers("club.example", REGISTRY))
+    net.zones[REGISTRY].append(Zone("club.example", name_servers(POOL, public)))
+    net.zones["127.0.0.1"] = [Zone(POOL, "")]
+    assert [server["is_authoritative"] for server in delegation()["servers"]] == [is_behind_nat]
 
 
 @pytest.mark.parametrize("at_loopback, at_public", [(7, 9), (9, 7)])
