@@ -58,7 +58,7 @@ def test_reverts_lines_and_preserves_later_edits(undo, tmp_path):
     edited.write_text("first\nnew \\1 $x\nadded\nthe operator's\n\n")
     created.write_text("only\n")
     done = undo.run(
-        "dns",
+        "home",
         ["change", str(edited), "old & *", "new \\1 $x"],
         ["line", str(edited), "added"],
         ["line", str(edited), "deleted meanwhile"],
@@ -67,4 +67,10 @@ def test_reverts_lines_and_preserves_later_edits(undo, tmp_path):
     assert done.returncode == 0, done.stderr
     assert edited.read_text() == "first\nold & *\nthe operator's\n\n"
     assert not created.exists()
-    assert not (tmp_path / "undo/dns").exists()
+    assert not (tmp_path / "undo/home").exists()
+
+
+def test_keeps_a_name_servers_file_that_was_empty(undo, tmp_path):
+    (tmp_path / "named.conf.local").write_text("include\n")
+    assert undo.run("dns", ["line", str(tmp_path / "named.conf.local"), "include"]).returncode == 0
+    assert (tmp_path / "named.conf.local").read_text() == ""
