@@ -38,7 +38,11 @@ struct finding absent_friend_finding(const struct health_inputs *inputs, const u
 	for (unsigned i = 0; i < inputs->delegation->count; i++) {
 		const struct name_server *server = &inputs->delegation->list[i];
 
-		finding.count += server->is_authoritative && memcmp(server->key, key, KEY_SIZE) == 0;
+		if (memcmp(server->key, key, KEY_SIZE) != 0)
+			continue;
+		finding.count += server->is_authoritative;
+		if (delegation_can_spare(inputs->delegation, server))
+			finding_set_name(finding.dead_server, server->name);
 	}
 	return finding;
 }

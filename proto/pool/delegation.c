@@ -55,6 +55,24 @@ unsigned delegation_count_answers(const struct delegation *delegation, const str
 	return count;
 }
 
+bool delegation_can_spare(const struct delegation *delegation, const struct name_server *server)
+{
+	static const uint8_t nobody[KEY_SIZE];
+	bool has_other_publisher = false;
+
+	for (unsigned i = 0; i < delegation->count; i++) {
+		const struct name_server *other = &delegation->list[i];
+
+		if (!other->is_authoritative || strcmp(other->pool, server->pool) != 0)
+			continue;
+		if (strcmp(other->name, server->name) == 0)
+			return false;
+		has_other_publisher |= !other->lacks_own_name && memcmp(other->key, nobody, KEY_SIZE) != 0 &&
+		                       memcmp(other->key, server->key, KEY_SIZE) != 0;
+	}
+	return has_other_publisher;
+}
+
 /*
  * Returns the member whose card has the address of `server`, or NULL. If several match, prefers the one whose
  * KEY8 is in the server's name, then the one with the largest trust share.

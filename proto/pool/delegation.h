@@ -82,6 +82,13 @@ bool name_server_returns(const struct name_server *server, const struct address 
 /* Counts the name servers that return `address` for our name. */
 unsigned delegation_count_answers(const struct delegation *delegation, const struct address *address);
 
+/*
+ * Returns true if the NS record of `server` is dead and the pool can do without it: no address of that name
+ * answers us, but another publisher's name server does. A secondary is no substitute, since it may be
+ * copying the dead server.
+ */
+bool delegation_can_spare(const struct delegation *delegation, const struct name_server *server);
+
 /* Returns `publishers` as a byte range. */
 struct bytes delegation_publishers(const struct delegation *delegation);
 

@@ -21,6 +21,17 @@ def test_friend_adds_one_entry_and_prints_our_key_line(server, key_line_of):
     assert server.read("friends") == friends_entry(line)
 
 
+@pytest.mark.parametrize(
+    "ours, theirs, warns",
+    [("a", "b.example", True), ("a b", "b.example", False), ("a", "-", False), ("", "b.example", False)],
+)
+def test_friend_add_warns_of_a_different_pool(server, key_line_of, ours, theirs, warns):
+    """SPEC 4.4"""
+    server.ok("config", "unset", "pool")
+    server.append("meshd.conf", "".join(f"pool {name}.example\n" for name in ours.split()))
+    assert ("pool in common" in server.ok("friend", "add", *key_line_of("ana").split()[:5], theirs)) == warns
+
+
 @pytest.mark.parametrize("answer, is_allowed", [("y", True), ("n", False), ("", False)])
 def test_friend_add_asks_for_consent(server, key_line_of, answer, is_allowed):
     """SPEC 9.8"""

@@ -121,6 +121,11 @@ def test_members(render, daemon, language):
     assert_golden(SCREENS / f"members.{language}.txt", screens)
 
 
+def test_member_without_a_common_pool(render):
+    screen = render("members ana", [{"name": "ana", "is_friend": True, "shares_no_pool": True}])
+    assert "no pool in common" in screen and "doctor" not in screen
+
+
 @pytest.mark.parametrize("command", ["members", "members eva", "domain list --all"])
 def test_member_cannot_inject_text(render, command):
     eva = {**load("members")[3], "software": "", "public4": "", "gossip": load("members")[2]["gossip"]}
@@ -371,11 +376,13 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
         "mta_no_postmaster",
         "friend_request",
         "mx_host_added",
+        "ns_faulty",
         "spf_lists_former_exit",
     }
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)
     assert not re.search("delete|deny", remedy_of(render, "relay_not_connected"))
+    assert "delete" not in remedy_of(render, "ns_faulty")
 
 
 def test_every_failure_code_has_text(render):
@@ -505,7 +512,7 @@ def remedy_of(render, code, *options, finding=(), language="en", **status):
     example = next(
         each
         for each in load("findings")
-        if each["code"] == code and not {"failure", "is_removable"} & set(each)
+        if each["code"] == code and not {"failure", "is_removable", "dead_server"} & set(each)
     )
     answer = {**load("status"), **A_WORKING_RELAY, **status, "warnings": [{**example, **dict(finding)}]}
     return json.loads(render(" ".join([*options, "--json --explain status"]), answer, language))["warnings"][

@@ -170,6 +170,8 @@ static void check_name_server(struct warning_scan *scan, const struct name_serve
 			finding->detail = "abandoned";
 		else
 			finding->variant = VARIANT_DOWN;
+		if (!is_abandoned && delegation_can_spare(scan->inputs->delegation, server))
+			finding_set_name(finding->dead_server, server->name);
 		/* A missing answer alone does not justify removal; the problem may be on our side. */
 		finding->is_removable =
 		        is_abandoned && has_other_working_server(scan->inputs->delegation, server);

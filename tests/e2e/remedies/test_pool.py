@@ -75,8 +75,11 @@ def test_a_relay_and_publisher_is_unplugged(community, one_fault):
     community.check("luz")
     wait_for_state(community, "rosa", "broken")
     one_fault.verify()  # now that her name server and canaries have both failed
-    remedy = community.wait_for_finding("luz", "relay_not_connected")["remedy"]
-    assert remedy.startswith("Check that rosa is running")
+    community.wait_for_status("luz", "is not responding either")
+    finding = community.wait_for_finding("luz", "relay_not_connected")
+    assert finding["remedy"].startswith("Check that rosa is running")
+    host = re.search(r"delete the NS record that points to (rosa-\S+)\. ", finding["remedy"])[1]
+    assert f"NS {host}." in community.zones[POOL_PARENT]
 
     sandbox.run("ip", "link", "set", "wan-rosa", "master", "wan")
     community.members["rosa"] = rosa

@@ -181,6 +181,17 @@ static void relay_and_publisher_lists_served_members(void **state)
 	expect(ANA, "check-dnssec", "[]", "{'is_pending': true}");
 }
 
+static void member_shows_that_no_pool_is_shared(void **state)
+{
+	(void)state;
+	expect(LUZ, "find", "['eva']", "[{'connected': true, 'shares_no_pool': false}]");
+	finding_set_name(cluster.nodes[EVA].settings.pools[0].text, "mx.other.test");
+	cluster_configure(EVA);
+	cluster_run(60);
+	expect(LUZ, "find", "['eva']", "[{'connected': false, 'shares_no_pool': true}]");
+	expect(EVA, "find", "['luz']", "[{'connected': false, 'shares_no_pool': true}]");
+}
+
 static void member_includes_card_and_relationship_fields(void **state)
 {
 	(void)state;
@@ -620,6 +631,7 @@ UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(probes_exit_rarely_but_immediately_after_a_change), CLUSTER_TEST(status_of_healthy_home),
         CLUSTER_TEST(status_includes_details_of_each_problem),
         CLUSTER_TEST(relay_and_publisher_lists_served_members),
+        CLUSTER_TEST(member_shows_that_no_pool_is_shared),
         CLUSTER_TEST(member_includes_card_and_relationship_fields),
         CLUSTER_TEST(queue_is_reported_on_relay_and_home), CLUSTER_TEST(answers_requests_from_relay_helpers),
         CLUSTER_TEST(log_entry_includes_all_set_fields), CLUSTER_TEST(findings_omit_unset_fields),

@@ -7,6 +7,7 @@
 #include "tests/unit/support/cluster.h"
 
 static enum { WORKS, IS_DOWN, LACKS_NAME, HAS_MOVED } faults[2];
+static bool eva_publishes; /* she runs the second name server */
 
 static void tamper(enum node_index node, struct job_result *result)
 {
@@ -17,6 +18,8 @@ static void tamper(enum node_index node, struct job_result *result)
 		server->is_authoritative = faults[i] != IS_DOWN;
 		server->reason = text_reason(faults[i] == IS_DOWN ? "REFUSED" : "");
 		server->lacks_own_name = faults[i] == LACKS_NAME;
+		if (i == 1 && eva_publishes)
+			server->address = cluster.nodes[EVA].settings.public4;
 		if (faults[i] == HAS_MOVED)
 			server->address.bytes[3] = 99;
 	}
@@ -26,6 +29,7 @@ static int setup(void **state)
 {
 	cluster_setup_stopped(state);
 	faults[0] = faults[1] = WORKS;
+	eva_publishes = false;
 	cluster.tamper = tamper;
 	cluster_start();
 	return 0;
@@ -91,8 +95,41 @@ static void an_absent_friend_explains_its_own_name_server_only(void **state)
 	assert_warnings(EVA, "relay_not_connected/no-route ana");
 }
 
+/* Returns the name server whose records EVA's warning with `code` allows to be deleted, or "". */
+static const char *dead_server(enum finding_code code)
+{
+	cluster_run(400);
+	assert_non_null(cluster_warning(EVA, code));
+	return cluster_warning(EVA, code)->dead_server;
+}
+
+/* SPEC 10.9 */
+static void a_server_counts_as_dead_only_while_another_publisher_works(void **state)
+{
+	(void)state;
+	faults[0] = IS_DOWN;
+	assert_string_equal(dead_server(FINDING_NS_FAULTY), ""); /* the other may be ana's secondary */
+	eva_publishes = true;
+	assert_string_equal(dead_server(FINDING_NS_FAULTY), "ns1.libre.test");
+	faults[1] = LACKS_NAME;
+	assert_string_equal(dead_server(FINDING_NS_FAULTY), "");
+}
+
+static void an_absent_publisher_is_reported_with_its_dead_server(void **state)
+{
+	(void)state;
+	eva_publishes = cluster.nodes[ANA].is_offline = true;
+	assert_string_equal(dead_server(FINDING_RELAY_NOT_CONNECTED), "");
+	faults[0] = IS_DOWN;
+	assert_string_equal(dead_server(FINDING_RELAY_NOT_CONNECTED), "ns1.libre.test");
+	faults[1] = IS_DOWN;
+	assert_string_equal(dead_server(FINDING_RELAY_NOT_CONNECTED), "");
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(warns_on_one_server_down_and_fails_on_all),
         CASE(a_server_that_denies_our_name_breaks_the_domain), CASE(a_publisher_needs_its_ns_record),
         CASE(former_publisher_ns_is_removable_only_if_another_works),
-        CASE(an_absent_friend_explains_its_own_name_server_only))
+        CASE(an_absent_friend_explains_its_own_name_server_only),
+        CASE(a_server_counts_as_dead_only_while_another_publisher_works),
+        CASE(an_absent_publisher_is_reported_with_its_dead_server))
