@@ -13,7 +13,7 @@ import pytest
 from tests.ingress import rig
 from tests.support import sandbox
 
-pytestmark = pytest.mark.namespaces(seconds=20)
+pytestmark = pytest.mark.namespaces(seconds=30)
 
 UNKNOWN, GREYLISTED, SPAM = "550 5.1.1 Who?", "450 4.2.0 Greylisted", "554 5.7.1 Spam"
 HARMFUL = "553 5.1.3 Address contains routing or control characters"
@@ -186,6 +186,74 @@ def test_stalled_probe_does_not_delay_mail(home, server):
     home.stop()
     home.start()
     assert home.connect().send(live=True).startswith("250")
+    is_released.set()
+
+
+def wait_for_connection(home, has_arrived):
+    """Waits until the ingress has connected to the server and is timing its greeting."""
+    sandbox.wait_until("the ingress connects", has_arrived, interval=0.02)
+    home.connect().socket.close()  # it handles events in order
+
+
+def connect_to_stalled_server(home, server, **origin):
+    """Returns a session whose recipient is waiting for the server's greeting."""
+    count = len(dialogues_of_client(server))
+    session = home.connect()
+    session.mail(**origin)
+    session.socket.sendall(b"RCPT TO:<luz@luz.test>\r\n")
+    wait_for_connection(home, lambda: len(dialogues_of_client(server)) > count)
+    return session
+
+
+def test_server_is_down_after_ten_minutes_without_a_byte(home, server, build):
+    """SPEC 9.6"""
+
+    def pass_minutes(minutes):
+        """Lets the pending probe time out, and waits for the next."""
+        count = len(server.dialogues)
+        clock.skip(minutes)
+        wait_for_connection(home, lambda: len(server.dialogues) > count)
+
+    clock, is_released = rig.Clock(home, build), threading.Event()
+    server.replies["greeting"] = lambda: is_released.wait() and rig.HANG_UP
+    clock.skip(minutes=1)  # the last round's connections close
+    pass_minutes(61)
+    pass_minutes(8)
+    early = connect_to_stalled_server(home, server, live=True)
+    pass_minutes(1)
+    early.socket.close()
+    pass_minutes(1)
+
+    count = len(dialogues_of_client(server))
+    assert home.connect().send(live=True).startswith("421")
+    assert len(dialogues_of_client(server)) == count
+    queued = connect_to_stalled_server(home, server)
+    pass_minutes(1)
+    assert queued.read_reply().startswith("421")
+
+    # One reply ends the outage, even a deferral.
+    server.replies_to[rig.CLIENT] = {"greeting": "220 home.test", "RCPT": GREYLISTED}
+    assert home.connect().send() == GREYLISTED
+    pass_minutes(8)
+    assert home.connect().send(live=True) == GREYLISTED
+
+    # So does a reply to a probe, after which the relays are told to flush their queues.
+    server.replies_to = {}
+    for minutes in (1, 1, 1, 11):  # the count starts with the first probe after the reply to QUIT
+        pass_minutes(minutes)
+    assert home.connect().send(live=True).startswith("421")
+    server.replies = {}
+    assert home.connect().command("NOOP").startswith("250")
+    assert home.connect().send(live=True).startswith("250")
+    is_released.set()
+
+
+def test_stalling_one_client_starts_no_outage(home, server, build):
+    clock, is_released = rig.Clock(home, build), threading.Event()
+    server.replies_to[rig.CLIENT] = {"greeting": lambda: is_released.wait() and rig.HANG_UP}
+    session = connect_to_stalled_server(home, server, live=True)
+    clock.skip(minutes=11)
+    assert session.read_reply().startswith("451")
     is_released.set()
 
 

@@ -50,6 +50,9 @@ static void on_result(void *context, const struct exchange_result *result)
 {
 	struct address_finder *finder = context;
 
+	/* Only an IPv4 search is followed by a postmaster probe, which ends the count if it gets a reply. */
+	if (result->timed_out && finder->family == UPSTREAM_IPV4)
+		silence_on_timeout(&finder->ingress->silence, result->connected_ms);
 	upstream_addr_search_record(&finder->search, &finder->route, result);
 	try_next(finder);
 }

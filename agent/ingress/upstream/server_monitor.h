@@ -2,7 +2,7 @@
  *
  * Probes the mail server and records in `ingress->status` whether it is up, accepts postmaster at each
  * domain, sees original client addresses (IPv4 and IPv6), and is an open relay because of a port proxy.
- * Delivery is always attempted, whatever the results.
+ * Delivery is attempted whatever the results, except for live mail after a long silence (silence.h).
  */
 #pragma once
 

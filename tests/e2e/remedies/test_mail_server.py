@@ -5,13 +5,15 @@ import re
 
 import pytest
 
+from tests.e2e.clock import Clock
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, luz_offline, queue_at, run_remedy
+from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ, SHOP
 from tests.support import smtp
-from tests.support.community import RELAY, SECONDS, UNITS
+from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER
+from tests.support.world import EXTERNAL_SENDER, NET
 
 pytestmark = pytest.mark.sandbox(seconds=200)
 
@@ -86,6 +88,22 @@ def test_stop_and_start_is_one_problem_and_one_recovery(community, luz):
     wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
     check(community, "luz", OK)
     assert [event.split("=")[-1] for event in events()[start:]] == ["mta_down", "health ok"]
+
+
+def test_relays_queue_mail_once_postfix_has_not_greeted_for_ten_minutes(community, luz):
+    """SPEC 9.6"""
+    configure(luz, "virtual_alias_maps=hash")  # smtpd exits at startup
+    clock = Clock(luz, units=INGRESS)
+    try:
+        wait_until("a probe waits", lambda: luz.sh("ss -Htn state established src 192.0.2.0/24 dport 25"))
+        clock.skip(11)
+        community.wait_for_output("luz", f"cat /run/meshd-ingress/{NET}/status.json", "silent")
+        send_through(community, "ana")
+        assert MARTA in community.queue("ana")
+        luz.sh("cp /tmp/main.cf /etc/postfix; systemctl reload postfix")
+        wait_until("ana has delivered it", lambda: MARTA not in community.queue("ana"), SECONDS, interval=1)
+    finally:
+        luz.sh(f"systemctl restart {INGRESS}")
 
 
 def test_server_stays_healthy_when_probes_use_up_its_rate_limit(community, luz):

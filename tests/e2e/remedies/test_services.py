@@ -22,14 +22,14 @@ def test_mta_stopped(community, operator):
     operator.repair("luz")
 
 
-def test_status_promises_no_queuing_while_postfix_listens_without_greeting(community):
+def test_status_says_when_relays_queue_if_postfix_listens_without_greeting(community):
     luz = community["luz"]
     luz.sh("cp /etc/postfix/main.cf /tmp; postconf -e smtpd_relay_restrictions=permit_mynetworks")
     luz.sh("postconf -X smtpd_recipient_restrictions; systemctl reload postfix")  # smtpd exits at startup
     sent = community.mail.send(f"marta@{LUZ}")
     community.wait_for_status("luz", "accepts connections but")
     screen = " ".join(luz.sh("meshctl status", check=False).split())
-    assert "will queue" not in screen and "mail server's log" in screen
+    assert "for ten minutes" in screen and "mail server's log" in screen
     assert "marta@" in community.external.sh("postqueue -j")
     luz.sh("cp /tmp/main.cf /etc/postfix; systemctl restart postfix")
     community.mail.wait(sent)
