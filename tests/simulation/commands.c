@@ -55,6 +55,15 @@ static void stop_service(struct world *world, struct node *node)
 	stop_service_for(world, node, random_duration(world));
 }
 
+/* Restarts the mail server with a mistake in its configuration, and corrects that later. */
+static void silence_server(struct world *world, struct node *node)
+{
+	int64_t duration_ms = random_duration(world);
+
+	trace(world, node, "has a mail server that never greets for %d s", (int)(duration_ms / SECOND));
+	mta_silence_server(world, node, duration_ms);
+}
+
 /* --- queue --- */
 
 /* Returns any queued message, or NULL. Used to aim the queue commands at a nonempty queue. */
@@ -261,6 +270,7 @@ const struct incident commands[] = {
         {"check", 100, check_now},
         {"restart-service", 100, restart_service},
         {"stop-service", 50, stop_service},
+        {"silence-server", 50, silence_server},
         {"flush-queue", 100, flush_queue},
         {"hold-queue", 100, hold_queue},
         {"release-blocked", 30, release_blocked},

@@ -505,7 +505,8 @@ static void report_domains(const struct world *world, const struct node *node, s
 
 static void run_ingress_status(const struct job_call *call)
 {
-	bool is_server_down = node_has_fault(call->world, call->node, FAULT_MTA_DOWN);
+	bool is_server_down = node_has_fault(call->world, call->node, FAULT_MTA_DOWN) ||
+	                      node_has_fault(call->world, call->node, FAULT_SERVER_SILENT);
 	const struct mta *mta = &call->node->mta;
 
 	call->result->ingress = (struct ingress_result){

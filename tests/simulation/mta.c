@@ -13,6 +13,10 @@
 #include "tests/simulation/preconditions.h"
 
 enum { BROKEN_RELAY_MS = 15 * MINUTE }; /* time to leave DNS and resolver caches (SPEC 11.5) */
+enum {
+	PROBE_TIMEOUT_MS = 50 * SECOND, /* as in agent/ingress/upstream/upstream.c */
+	SILENT_MAX_MS = 11 * MINUTE,    /* ten minutes from the first probe (SPEC 9.6) */
+};
 
 const char *const mta_local_parts[WORLD_USERS] = {"postmaster", "ana", "rosa", "info", "nobody"};
 
@@ -109,6 +113,49 @@ void mta_wipe(struct mta *mta)
 	memset(mta->has_moved, 0, sizeof mta->has_moved);
 }
 
+/* --- A silent mail server --- */
+
+/* Ends the ingress's current probe, and starts the next if the server is still silent. */
+static void on_server_probe(struct world *world, void *subject, uint64_t unused)
+{
+	struct node *node = subject;
+	struct mta *mta = &node->mta;
+
+	(void)unused;
+	if (!node_has_fault(world, node, FAULT_SERVER_SILENT)) {
+		silence_end(&mta->silence, world->now_ms);
+		mta->silent_ms = 0;
+		return;
+	}
+	if (node_has_fault(world, node, FAULT_INGRESS_DOWN)) { /* it forgets the count */
+		silence_end(&mta->silence, world->now_ms);
+		mta->silent_ms = world->now_ms;
+	}
+	silence_on_timeout(&mta->silence, world->now_ms - PROBE_TIMEOUT_MS);
+	schedule_in(world, PROBE_TIMEOUT_MS, on_server_probe, node, 0);
+}
+
+void mta_silence_server(struct world *world, struct node *node, int64_t duration_ms)
+{
+	node_inject_fault(world, node, FAULT_SERVER_SILENT, duration_ms);
+	if (node->mta.silent_ms != 0)
+		return;
+	node->mta.silent_ms = world->now_ms;
+	schedule_in(world, PROBE_TIMEOUT_MS, on_server_probe, node, 0);
+}
+
+/* Returns the ingress's answer to live mail, using the real policy. Relays must not defer it for long. */
+static enum home_answer ask_silent_home(struct world *world, const struct node *home)
+{
+	bool is_down = silence_is_outage(&home->mta.silence, world->now_ms);
+
+	if (world->now_ms > home->mta.silent_ms + SILENT_MAX_MS &&
+	        rule_fails(world, RULE_RELAY_ACCEPTS, is_down))
+		violation(world, RULE_RELAY_ACCEPTS,
+		        "relays still defer mail for %s, whose server never greets", home->name);
+	return is_down ? HOME_IS_DOWN : HOME_DECLINES;
+}
+
 /* --- The next hop --- */
 
 static bool is_pinned(const struct home *home, const uint8_t pin[PIN_SIZE])
@@ -152,7 +199,7 @@ static bool accepts_domain(const struct node *home, const struct node *relay, co
 }
 
 /* Opens a verified TLS session. Returns HOME_GOOD and sets `*home`, HOME_UNREACHABLE or HOME_WRONG_KEY. */
-static enum home_status connect_home(
+static enum home_status connect_ingress(
         struct world *world, const struct node *node, const struct next_hop *next_hop, struct node **home)
 {
 	bool is_own = address_is_loopback(&next_hop->address);
@@ -167,6 +214,16 @@ static enum home_status connect_home(
 	return mta_admits(world, *home, node) && !node_has_fault(world, *home, FAULT_MTA_DOWN)
 	               ? HOME_GOOD
 	               : HOME_UNREACHABLE;
+}
+
+/* Like connect_ingress(), for a probe or queued mail, both of which wait for the server's greeting. */
+static enum home_status connect_home(
+        struct world *world, const struct node *node, const struct next_hop *next_hop, struct node **home)
+{
+	enum home_status status = connect_ingress(world, node, next_hop, home);
+
+	return status == HOME_GOOD && node_has_fault(world, *home, FAULT_SERVER_SILENT) ? HOME_UNREACHABLE
+	                                                                                : status;
 }
 
 bool mta_passes_live_mail(struct world *world, const struct node *relay, const struct node *home)
@@ -282,10 +339,12 @@ static enum outcome explain_broken_relay(const struct world *world, const struct
 static enum home_answer ask_home(struct world *world, const struct node *node, const struct mta_route *route,
         const struct domain *domain, struct node **home)
 {
-	if (connect_home(world, node, &route->next_hop, home) != HOME_GOOD)
+	if (connect_ingress(world, node, &route->next_hop, home) != HOME_GOOD)
 		return HOME_IS_DOWN;
 	if (is_denied(*home, node))
 		return HOME_DECLINES;
+	if (node_has_fault(world, *home, FAULT_SERVER_SILENT))
+		return ask_silent_home(world, *home);
 	return (*home)->is_byzantine || accepts_domain(*home, node, domain) ? HOME_ACCEPTS : HOME_DECLINES;
 }
 
@@ -321,7 +380,7 @@ static enum smtp_reply receive_as_relay(struct world *world, struct node *node, 
 		return deliver(world, home, mail);
 	if (decision != MILTER_QUEUE) {
 		mail_record(world, mail, node,
-		        answer == HOME_DECLINES ? "4xx: the home does not accept the domain, or this relay"
+		        answer == HOME_DECLINES ? "4xx: the home is silent, or declines the domain or relay"
 		                                : "4xx: home down, and over quota or recipient not listed");
 		return SMTP_DEFERRED;
 	}
@@ -407,7 +466,11 @@ bool mta_defers(struct world *world, struct node *node, const char *domain)
 
 	if (!accepts_new_mail(route))
 		return true;
-	if (connect_home(world, node, &route->next_hop, &home) == HOME_GOOD)
-		return is_denied(home, node);
+	if (connect_ingress(world, node, &route->next_hop, &home) == HOME_GOOD) {
+		if (is_denied(home, node) || !node_has_fault(world, home, FAULT_SERVER_SILENT))
+			return is_denied(home, node);
+		if (ask_silent_home(world, home) != HOME_IS_DOWN)
+			return true;
+	}
 	return decide(route, true, HOME_IS_DOWN) != MILTER_QUEUE;
 }

@@ -78,5 +78,8 @@ bool mta_accepts_for(const struct node *relay, const struct node *home);
 /* Counts the messages in the queue of `relay` whose next hop is `home`. */
 unsigned mta_count_queued_for(const struct world *world, const struct node *relay, const struct node *home);
 
+/* Makes the node's mail server accept connections without greeting, and has its ingress probe it. */
+void mta_silence_server(struct world *world, struct node *node, int64_t duration_ms);
+
 /* Returns the result of a home probe from `node` to `next_hop`. */
 enum home_status mta_probe_home(struct world *world, struct node *node, const struct next_hop *next_hop);

@@ -25,6 +25,7 @@
 
 #include "proto/core.h"
 #include "proto/types/key.h"
+#include "proto/upstream/silence.h"
 #include "tests/simulation/rules.h"
 
 enum {
@@ -72,6 +73,7 @@ enum fault {
 	FAULT_DISK_FULL,        /* lookup tables, zones and the roster cannot be written */
 	FAULT_RELAY_REJECTS,    /* its MTA passes probes but rejects friends' mail */
 	FAULT_RELAY_DISCARDS,   /* its MTA accepts and discards friends' mail */
+	FAULT_SERVER_SILENT,    /* the mail server behind its ingress listens but never greets */
 	FAULT_COUNT
 };
 
@@ -112,6 +114,8 @@ struct served_zone {
 struct mta {
 	struct admitted_relay roster[WORLD_NODES_MAX]; /* relays that the ingress admits */
 	unsigned roster_count;
+	struct silence silence;
+	int64_t silent_ms; /* since when the ingress has been probing a silent server; 0: it is not */
 	bool has_moved[WORLD_DOMAINS_MAX]
 	              [WORLD_NODES_MAX];    /* the ingress defers the domain from that relay */
 	struct canary_arrival canaries[32]; /* ring buffer of recent arrivals */
