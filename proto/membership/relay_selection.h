@@ -6,8 +6,9 @@
  * because any friend can fake them. Exits are also drawn from the selected relays, so one consent covers
  * inbound and outbound mail.
  *
- * If more friends are eligible than fit in a card, a sample is drawn. The draw uses a hash that includes our
- * secret key, so an attacker cannot generate a key that always wins.
+ * If more friends are eligible than fit in a card, our exits come first, since an exit sends only for members
+ * that select it. The rest are a sample. The draw uses a hash that includes our secret key, so an attacker
+ * cannot generate a key that always wins.
  *
  * The selection never changes with time. On most VPNs a hostile friend can cut our other links, and would end
  * up as our only relay if we dropped silent relays or replaced them with ones that we cannot reach.
@@ -27,3 +28,7 @@ bool relay_is_offered(const struct context *ctx, const struct member *member);
  */
 unsigned relays_select(const struct members *members, const struct context *ctx, bool include_self,
         uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE]);
+
+/* Like relays_select(), but with the keys in `exits` in place of the configured exits. */
+unsigned relays_select_for_exits(const struct members *members, const struct context *ctx, bool include_self,
+        const uint8_t *const *exits, unsigned exit_count, uint8_t selected[CARD_SELECTED_MAX][KEY16_SIZE]);

@@ -228,7 +228,7 @@ static enum job_error write_roster(struct node *node, const struct roster_reques
 {
 	if (node->roster_job_fails)
 		return JOB_ERROR_FAILED;
-	INVARIANT(roster->count <= NODES);
+	INVARIANT(roster->count <= ROSTER_SIZE);
 	memcpy(node->roster, roster->relays, roster->count * sizeof *roster->relays);
 	node->roster_count = roster->count;
 	memcpy(node->exits, roster->exits, sizeof node->exits);

@@ -16,7 +16,7 @@
 #include "tests/unit/support/fixtures.h"
 
 enum node_index { LUZ, ANA, EVA, PAZ, NODES };
-enum { CANARIES_REMEMBERED = 128 };
+enum { CANARIES_REMEMBERED = 128, ROSTER_SIZE = 16 };
 
 struct node {
 	struct person person;
@@ -33,8 +33,8 @@ struct node {
 	bool roster_job_fails;
 	struct ingress_result ingress; /* `time_s` is not used, and `counts` is borrowed */
 	int64_t ingress_report_age_s;
-	int64_t probe_age_s;                 /* age of the last mail server probe */
-	struct admitted_relay roster[NODES]; /* as last written */
+	int64_t probe_age_s;                       /* age of the last mail server probe */
+	struct admitted_relay roster[ROSTER_SIZE]; /* as last written */
 	unsigned roster_count;
 	struct exit_pin exits[EXITS_MAX]; /* from the same roster file */
 	unsigned exit_count;

@@ -264,6 +264,7 @@ static void answers_requests_from_relay_helpers(void **state)
 	expect(EVA, "policy", "['00', 'a@luz.test', '', '', '', '0', 'RCPT', '']",
 	        "{'verdict': 'unknown_key'}");
 	expect(LUZ, "find", "['eva']", "[{'offers_exit': true}]");
+	expect(LUZ, "dns", "['', 'eva']", "{'displaced_relays': []}");
 	expect(PAZ, "find", "['eva']", "[{'offers_exit': false, 'is_exit': true, 'friends': ['*', '*']}]");
 }
 

@@ -95,6 +95,41 @@ static void sample_does_not_change_with_time(void **state)
 	}
 }
 
+/* Restarts ana with `person` as her exit. */
+static void start_with_exit(const struct person *person, bool is_allowed)
+{
+	struct settings settings = settings_of(&ana);
+	struct friend *exit = unconst(settings_friend(&settings, person->key));
+
+	exit->is_allowed = is_allowed;
+	memcpy(settings.exits[settings.exit_count++].text, exit->name, sizeof exit->name);
+	node_fini(&ctx, &members);
+	node_init(&ctx, &members, &ana, &settings);
+	for (unsigned i = 0; i < OTHERS; i++)
+		person_send_card(&others[i], 1, &members, &ctx);
+}
+
+/* SPEC 9.8 */
+static void exit_is_selected_first_but_only_if_eligible(void **state)
+{
+	(void)state;
+	for (unsigned i = 2; i < OTHERS; i++)
+		persons_befriend(&ana, &others[i]);
+	start();
+	for (unsigned i = 0; i < OTHERS; i++) {
+		start_with_exit(&others[i], true);
+		assert_int_equal(select_relays(true), CARD_SELECTED_MAX);
+		assert_true(is_selected(&others[i]) && is_selected(&ana));
+	}
+	start_with_exit(&others[0], false);
+	assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
+	assert_false(is_selected(&others[0]));
+	others[0].card.relays = false;
+	start_with_exit(&others[0], true);
+	assert_int_equal(select_relays(false), CARD_SELECTED_MAX);
+	assert_false(is_selected(&others[0]));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(only_mutual_friends_are_selected), CASE(silent_relay_stays_selected),
-        CASE(sample_does_not_change_with_time))
+        CASE(sample_does_not_change_with_time), CASE(exit_is_selected_first_but_only_if_eligible))

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "proto/core_state.h"
 #include "tests/unit/support/cluster.h"
 
 static bool lists_exit; /* the record for luz.test has a term for eva; no other record does */
@@ -110,7 +111,67 @@ static void failing_relay_hides_its_exit_only_if_they_failed_together(void **sta
 	assert_non_null(cluster_warning(LUZ, FINDING_EXIT_FAILS));
 }
 
-UNIT_MAIN(STOPPED_CLUSTER_TEST(failing_relay_hides_its_exit_only_if_they_failed_together),
+enum { OFFERS = 9 };
+
+/* Replaces luz's friends with nine relays that offer exits. Only their cards exist. */
+static void befriend_nine_exits(struct friend friends[OFFERS])
+{
+	static struct person relays[OFFERS];
+	struct node *luz = &cluster.nodes[LUZ];
+
+	luz->person.friend_count = 0;
+	for (unsigned i = 0; i < OFFERS; i++) {
+		person_init(&relays[i], (char)('q' + i), "relay");
+		relays[i].card.offers_outbound = true;
+		persons_befriend(&luz->person, &relays[i]);
+	}
+	memcpy(friends, settings_of(&luz->person).friends, OFFERS * sizeof *friends);
+	luz->settings.friends = friends;
+	luz->settings.friend_count = OFFERS;
+	cluster_configure(LUZ);
+	for (unsigned i = 0; i < OFFERS; i++)
+		person_send_card(&relays[i], 1, &luz->core->members, &luz->core->ctx);
+	cluster_run(120);
+}
+
+static bool is_selected(const struct friend *friend)
+{
+	const struct card *card =
+	        core_view_member(cluster.nodes[LUZ].core, cluster.nodes[LUZ].person.key).card;
+
+	return sorted_set_contains(card->selected, KEY16_SIZE, friend->key, KEY16_SIZE);
+}
+
+/* SPEC 9.8 */
+static void ninth_relay_can_become_an_exit_and_displaces_the_predicted_one(void **state)
+{
+	static struct friend friends[OFFERS];
+	struct node *luz = &cluster.nodes[LUZ];
+	const struct friend *ninth = friends;
+	const char *displaced[CARD_SELECTED_MAX];
+	struct dns_options options = {.exit_count = 1};
+
+	(void)state;
+	cluster.tamper = answer;
+	befriend_nine_exits(friends);
+	while (is_selected(ninth))
+		ninth++;
+	options.exits[0] = ninth->key;
+	assert_non_null(exit_monitor_spf_sender(
+	        &luz->core->ctx, "luz.test", &core_view_member(luz->core, ninth->key).card->public4));
+	assert_int_equal(core_view_displaced_relays(luz->core, &options, displaced), 1);
+	const struct friend *loser = settings_friend_named(&luz->settings, displaced[0]);
+
+	memcpy(luz->settings.exits[luz->settings.exit_count++].text, ninth->name, sizeof ninth->name);
+	cluster_configure(LUZ);
+	cluster_run(120);
+	for (unsigned i = 0; i < OFFERS; i++)
+		assert_int_equal(is_selected(&friends[i]), &friends[i] != loser);
+	assert_int_equal(core_view_displaced_relays(luz->core, &options, displaced), 0);
+}
+
+UNIT_MAIN(CLUSTER_TEST(ninth_relay_can_become_an_exit_and_displaces_the_predicted_one),
+        STOPPED_CLUSTER_TEST(failing_relay_hides_its_exit_only_if_they_failed_together),
         STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
         STOPPED_CLUSTER_TEST(term_that_is_older_than_the_exits_claim_stays),
         STOPPED_CLUSTER_TEST(unfinished_second_domain_needs_no_spf_yet))
