@@ -59,7 +59,7 @@ class Setup:
         environment = {
             **dict.fromkeys(("pools", "home_host", "public4", "key"), ""),
             **{"net": "libre", "meshctl": "meshctl", "mta": "other", "domains": "luz.example"},
-            **{"share": str(share), "etc": str(self.etc), "home_port": "0"},
+            **{"share": str(share), "etc": str(self.etc), "home_port": "0", "relay": "no"},
             **{"PATH": f"{self.directory}/bin:/usr/bin:/bin"},
             **variables,
         }
@@ -130,6 +130,62 @@ def test_does_not_configure_exit_until_spf_lists_it(setup, spf, message):
     assert message in output and output.endswith("run:\n  meshctl setup outbound eva\nstatus 1")
     assert setup.conf.read_text() == "name luz\n"
     assert "--json dns eva\n" in (setup.directory / "requests").read_text()
+
+
+def cache_old_spf(setup):
+    record = {**SPF, "note": "spf_cached", "wait_s": 3600, "advice": "Wait 1 hour."}
+    setup.write(**{"answer.dns": {"dns_records": [record]}})
+
+
+@pytest.mark.parametrize("wanted", [["ana", "eva"], ["eva"], ["--force", "eva"]])
+def test_new_exit_waits_for_cached_spf_while_another_works(setup, wanted):
+    setup.run("ana")
+    cache_old_spf(setup)
+    output = setup.run(*wanted)
+    assert "Wait 1 hour" in output and "To take that risk" not in output and output.endswith("status 1")
+    assert setup.conf.read_text() == "name luz\nexit ana\n"
+    setup.write(**{"answer.dns": {"dns_records": [SPF]}})
+    rerun = re.search(r"After the wait, run:\n  meshctl setup outbound (.*)", output)[1]
+    assert setup.run(*rerun.split()).endswith("status 0") and "exit eva" in setup.conf.read_text()
+
+
+def test_cached_spf_delays_neither_the_first_setup_nor_dropping_an_exit(setup):
+    cache_old_spf(setup)
+    for exits in (["ana", "eva"], [], ["ana"]):
+        output = setup.run(*exits)
+        assert "Wait 1 hour" in output and output.endswith("status 0")
+
+
+@pytest.mark.parametrize("old_exit", ["exit ana\n", ""], ids=["dead", "removed"])
+def test_only_force_skips_the_wait_if_no_exit_works(setup, old_exit):
+    setup.run("ana")
+    setup.conf.write_text(f"name luz\n{old_exit}")
+    cache_old_spf(setup)
+    dead = {"name": "ana", "state": "broken", "probe": {}}
+    set_exits(setup, *[dead][: len(old_exit)])
+    output = setup.run("eva")
+    assert "waits safely" in output and "may bounce" in output and output.endswith("status 1")
+    assert "  meshctl setup outbound eva --force\n" in output and "eva" not in setup.conf.read_text()
+    assert "may bounce" in setup.run("--dry-run", "--force", "eva")
+    # meshd reports eva once it is configured.
+    setup.write(works={"outbound": {"is_listening": True, "exits": [{**READY, "name": "eva"}]}})
+    stub = f"#!/bin/sh\n! grep -q eva libre/meshd.conf || cp works answer.check\n{STUBS['meshctl']}\n"
+    (setup.directory / "bin/meshctl").write_text(stub)
+    assert setup.run("--force", "eva").endswith("status 0")
+    assert setup.conf.read_text() == "name luz\nexit eva\n"
+
+
+@pytest.mark.parametrize("relay, seats", [("no", 8), ("yes", 7)])
+def test_refuses_more_exits_than_seats_and_names_displaced_relays(setup, relay, seats):
+    names = [f"r{number}" for number in range(seats + 1)]
+    setup.write(**{"answer.members": [offer(name, distance=1, offers_relay=True) for name in names]})
+    for wanted in (names, []):
+        output = setup.run(*wanted, relay=relay)
+        assert f"at most {seats} exits" in output and output.endswith("status 1")
+    assert setup.conf.read_text() == "name luz\n"
+    setup.write(**{"answer.dns": {"dns_records": [SPF], "displaced_relays": ["r0"]}})
+    plan = setup.run("--dry-run", *names[1:], relay=relay)
+    assert "r0 will no longer be one of your relays" in plan and plan.endswith("status 10")
 
 
 def test_failed_spf_lookup_stops_setup(setup):
