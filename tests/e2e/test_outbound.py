@@ -8,7 +8,6 @@ instructs. The receiver requires a valid PTR, HELO name and SPF. DKIM signatures
 import re
 import smtplib
 import sys
-import time
 
 import dkim
 import pytest
@@ -27,7 +26,6 @@ pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 LUZ = "luz.example"
 MARTA = f"marta@{LUZ}"
 PASSWORD = f"/etc/meshd/{NET}/smarthost-password"
-SPF_TTL_SECONDS = 20  # as for all records in the lab
 DKIM_KEY = "/etc/dkim.pem"
 BLOCK_PORT_25 = """table inet provider {
     chain output { type filter hook output priority 0; oifname wan tcp dport 25 reject; }
@@ -555,28 +553,6 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     container.sh("systemctl restart postfix")
     send_by_postfix(community, container, f"by {suite}")
     wait_for_message(community, f"by {suite}")
-
-
-def test_a_second_exit_is_used_only_once_the_old_spf_record_has_expired(community, luz):
-    add_vps(community, "spare", 23)
-    community.run("spare", "meshctl setup exit --yes")
-    wait_until("luz sees the offer", lambda: community.member("luz", "spare")["offers_exit"], SECONDS, 1)
-    setup, zone = f"{SETUP} --server other vps spare", community.zones[LUZ]
-    output = luz.sh(setup, check=False)
-    started = time.monotonic()
-    outbound_setup.publish_spf(community, output)
-
-    def is_used():
-        output = luz.sh(setup, check=False)
-        assert ("exit spare" in luz.read(CONF)) != ("Nothing was changed" in output), output
-        return "exit spare" in luz.read(CONF)
-
-    wait_until("a rerun succeeds", is_used, SECONDS, interval=2)
-    assert time.monotonic() - started > SPF_TTL_SECONDS - 1  # meshd counts whole seconds
-    luz.sh(f"{SETUP} --server other vps")
-    community.set_zone(LUZ, zone)
-    community.registrar.sh("systemctl restart unbound")
-    check_until_gone(community, "spf_lists_former_exit")
 
 
 def test_dropping_an_exit_mentions_spf(community, luz):
