@@ -252,11 +252,12 @@ def test_slow_name_servers_delay_only_their_own_domains(community):
 
 
 def test_publisher_behind_a_router_without_hairpin_nat_finds_itself(community):
-    ana = community["ana"]
-    ana.run("nft", "add table ip router; add chain ip router out { type filter hook output priority 0; }")
-    ana.run("nft", f"add rule ip router out ip daddr {ana.public} drop")
+    """Behind NAT, the public address is not on the machine, and queries to it get no answer."""
+    ana, inner = community["ana"], "203.0.113.111"
+    ana.sh("sysctl net.ipv4.conf.wan.promote_secondaries=1")  # keeps the routes
+    ana.sh(f"ip address add {inner}/24 dev wan; ip address delete {ana.public}/24 dev wan")
     result = run_job(ana, "delegation", pools=[{"pool": POOL}])["pools"][0]
-    ana.sh("nft delete table ip router")
+    ana.sh(f"ip address add {ana.public}/24 dev wan; ip address delete {inner}/24 dev wan")
     assert ana.public in [server["address"] for server in result["servers"] if server["is_authoritative"]]
 
 
