@@ -138,7 +138,8 @@ static void write_symbol(FILE *out, enum contact contact)
 static void write_label(FILE *out, const json_t *member, struct point at)
 {
 	struct label roles = roles_label(member, "");
-	const char *problem = relay_problem(member);
+	/* There is room for only one problem. */
+	const char *problem = field_flag(member, "is_mta_down") ? _("MTA down") : relay_problem(member);
 	int height = roles.text[0] != '\0' ? LINE_PX : 0; /* from the first line to the last */
 	int x = at.x < CENTER ? -LABEL_OFFSET_PX : LABEL_OFFSET_PX, y = -height / 2;
 	const char *anchor = at.x < CENTER ? "end" : "start";
