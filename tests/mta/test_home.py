@@ -8,7 +8,7 @@ import pytest
 
 from tests.mta import servers
 from tests.mta.servers import ETC, UNKNOWN_PIN, wait_until
-from tests.support.sandbox import read, run, write
+from tests.support.sandbox import overlay, read, run, write
 
 CONF = f"{ETC}/meshd.conf"
 
@@ -144,6 +144,14 @@ class TestPostfix(HomeSuite):
 @pytest.mark.sandbox(seconds=5)
 class TestExim(HomeSuite):
     mta_class = servers.Exim
+
+    def test_failed_verification_is_not_an_empty_recipient_list(self, mta):
+        """Exim fails like this if its configuration is being regenerated."""
+        overlay("/usr/local/bin")
+        write("/usr/local/bin/exim4", '#!/bin/sh\n[ "$1" != -bv ] && exec /usr/sbin/exim4 "$@"\n', 0o755)
+        error = mta.driver("list-recipients", "rosa.test", fails=True)
+        os.remove("/usr/local/bin/exim4")
+        assert "could not verify" in error
 
     def test_smarthost_settings_keep_verifying_other_servers(self, mta):
         script = f". {mta.share}/setup/smarthost-config.sh; print_exim_macro | sh -e; update-exim4.conf"
