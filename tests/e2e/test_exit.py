@@ -202,10 +202,14 @@ def test_never_falls_back_to_ipv6_and_reports_stuck_mail(community):
     send(community, "x@far.example", "stuck")
     assert "queue empty" not in community.wait_for_output("ana", "meshctl check", "(1 message stuck)")
     community.wait_for_details("ana", "luz has 1 message stuck here")
+    # A listing may have caught an inbound message in transit, but the stuck one must never count.
+    wait_until(
+        "no inbound mail is counted", lambda: community.check("ana")["queued_messages"] == 0, interval=1
+    )
     status = community.status("ana")
     for line in ("status", "queue list", "trace x@far.example"):
         schema.check(line, community["ana"].sh(f"meshctl --json {line}"))
-    assert status["exit"]["port"] == "open" and status["queued_messages"] == 0
+    assert status["exit"]["port"] == "open"
     assert "connect to mail.far.example[203.0.113.5]" in status["exit"]["senders"][0]["reason"]
     assert f"Outbound mail queued here from {LUZ}" in community.run("ana", "meshctl queue")
     assert f"Outbound mail queued at ana from {LUZ}" in community.run("luz", "meshctl queue")
