@@ -29,10 +29,10 @@ def describe(stage, log):
         words.append(f"{percents[-1]} %")
     elif counters := _COUNTER.findall(log):
         words.append("/".join(counters[-1]))
-    elif dots := _DOTS.findall(log):
-        words.append(f"step {len(''.join(dots))}")
     elif chapters := _CHAPTER.findall(log):
         words.append(f'"{chapters[-1]}"')
+    elif dots := _DOTS.findall(log):
+        words.append(f"step {len(''.join(dots))}")
     if failures := _FAILURE.findall(log):
         words.append(f"({len(failures)} failed)")
     return " ".join(words)

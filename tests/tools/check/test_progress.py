@@ -24,7 +24,7 @@ tests/cli/test_init.py::test_c """
         (MESON, "a 10/150 (1 failed)"),
         (PYTEST, "a 41 % (1 failed)"),
         ("installing jq\n..\n...", "a step 5"),
-        ("=== Keys ===\nluz joins.\n=== Mail ===\n", 'a "Mail"'),
+        ("..\n=== Keys ===\nluz joins.\n=== Mail ===\n", 'a "Mail"'),
     ],
     ids=["nothing yet", "ninja", "meson", "pytest", "apt", "demo"],
 )
