@@ -197,10 +197,12 @@ def test_the_documented_push_command_delivers_that_alert(community):
     with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
         service.settimeout(SECONDS)
         community.run("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
-        with service.accept()[0] as connection:
-            connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
-            request = connection.makefile().read()
-    assert request.startswith("POST /TOPIC ") and "vps" in request
+        request = ""
+        while "vps" not in request:  # the test alert for the new command may come first
+            with service.accept()[0] as connection:
+                connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
+                request = connection.makefile().read()
+            assert request.startswith("POST /TOPIC ")
 
 
 def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):
