@@ -271,7 +271,12 @@ def test_setup_home_rejects_relay_port(teo):
 
 @pytest.mark.remedy("domain_unclaimed")
 def test_unclaimed_domain_behind_relay(community, teo):
-    assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
+    def is_noticed():
+        """Retries as a real sender does, since meshd starts to listen a moment after setup."""
+        assert smtp.rcpt(f"marta@{SHOP}", to=teo.public, machine=community.external).startswith("4")
+        return has_finding(community, "domain_unclaimed")
+
+    wait_until("teo notices the domain", is_noticed, SECONDS, interval=2)
     community.run("teo", fix_commands(community.wait_for_finding("teo", "domain_unclaimed")["remedy"])[0])
     community.mail.deliver(f"marta@{SHOP}")
     assert not has_finding(community, "domain_unclaimed")
