@@ -67,7 +67,7 @@ struct outage_sentence rescue_sentence(const json_t *view)
 		const json_t *diagnosis = field_object(json_array_get(domains, i), "diagnosis");
 
 		is_useful |= field_equals(diagnosis, "code", "mta_down") &&
-		             !field_equals(diagnosis, "failure", "silent"); /* then nothing is queued */
+		             !field_equals(diagnosis, "failure", "silent"); /* nothing is queued at first */
 	}
 	if (is_useful)
 		snprintf(sentence.text, sizeof sentence.text, "%s",
