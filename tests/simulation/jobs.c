@@ -83,7 +83,7 @@ static void run_mx_lookup(const struct job_call *call)
 	}
 }
 
-/* Adds the MX hosts whose first label is the member's KEY16, with the addresses that were set by hand. */
+/* Adds the MX hosts whose first label is the member's KEY16, with their published addresses. */
 static struct audited_host resolve_static_host(
         const struct job_call *call, const char *name, unsigned preference)
 {
