@@ -7,5 +7,5 @@ servers.py     the host's mail server, and how to apply the changes that setup p
 docker.py      Debian's dockerd, and a fake
 operator.py    runs the documented commands and any that meshctl prints
 oracle.py      the checks that every host must pass
-test_hosts.py  the fixed hosts for dev/check; dev/hosts generates random ones
+test_hosts.py  the fixed hosts for dev/check --all; dev/hosts generates random ones
 """

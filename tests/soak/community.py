@@ -12,7 +12,7 @@ sol   home with Postfix and no pool; its static MX lists its relays' addresses
 ivo   relay for sol, running the container image (only with --image)
 
 They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva. The
-small community used by dev/check omits sol and the outsider, and its disks lose no data in a power cut.
+small community of dev/check --all omits sol and the outsider, and its disks lose no data in a power cut.
 """
 
 import contextlib

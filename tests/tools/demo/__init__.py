@@ -6,7 +6,7 @@ narrator.py      the screen and the transcript
 prompt.py        --play, in every mode. It drives a Lab: full_lab.py or loopback_lab.py
 sender.py        the external sender's messages
 
-Without namespaces, three members share the loopback interface:
+Without namespaces, three members (four with --play) share the loopback interface:
 
 loopback.py      runs the demo with mail (--loopback) or without it (--quick)
 story.py         the steps of both
