@@ -29,12 +29,6 @@ struct route_recipients {
 	bool is_limited; /* the milter's table marks the route as "listed" */
 };
 
-/* Compares two elements that begin with a `char *`. */
-static int by_first_text(const void *a, const void *b)
-{
-	return by_name_at(a, *(char *const *)b);
-}
-
 static struct route_entry *find_route(const struct stored_routes *routes, const char *domain)
 {
 	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);

@@ -34,6 +34,12 @@ static inline int by_name_at(const void *element, const void *name)
 	return strcmp(*(const char *const *)element, name);
 }
 
+/* Compares two elements that begin with a `const char *`. */
+static inline int by_first_text(const void *a, const void *b)
+{
+	return by_name_at(a, *(const char *const *)b);
+}
+
 /* Sorts in place, not stably. Takes linear time if the array is sorted already, as most are. */
 void sorted_sort(void *array, size_t count, size_t size, order_fn order);
 
