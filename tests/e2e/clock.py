@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Skips waits of minutes or days with libfaketime."""
 
+import json
+import time
+
 from tests.support.community import SECONDS
 from tests.support.sandbox import wait_until
 from tests.support.world import NET
@@ -26,6 +29,28 @@ class Clock:
     def skip(self, minutes):
         self._ahead_minutes += minutes
         self._machine.sh(f"echo +{self._ahead_minutes}m >/etc/clock.new; mv /etc/clock.new /etc/clock")
+
+    def skip_with_ingress(self, minutes):
+        """Like skip(), if the ingress shares this clock. Pauses meshd until the ingress has written a status
+        with the new time. Otherwise the ingress briefly appears to be down, which postpones alerts."""
+        machine, meshd = self._machine, f"$(cat /run/meshd@{NET}.pid)"
+
+        def pause_between_reads():
+            workers = machine.sh(f"kill -STOP {meshd}; ps -o args= --ppid {meshd}", check=False)
+            if "ingress-status" not in workers and "defunct" not in workers:
+                return True
+            machine.sh(f"kill -CONT {meshd}")
+            return False
+
+        def status_time():
+            return json.loads(machine.read(f"/run/meshd-ingress/{NET}/status.json"))["time_s"]
+
+        wait_until("meshd is paused", pause_between_reads)
+        before = status_time()
+        self.skip(minutes)
+        time.sleep(2)  # libfaketime caches the old offset in meshd
+        wait_until("the ingress has seen the new time", lambda: status_time() >= before + 60 * minutes)
+        machine.sh(f"kill -CONT {meshd}")
 
     def skip_until(self, what, predicate):
         """Advances the clock in six-minute steps, letting meshd catch up after each one."""

@@ -8,9 +8,7 @@ server that requires an SPF pass. tests/simulation/fault_pairs.c tries many more
 import contextlib
 import email
 import email.policy
-import json
 import threading
-import time
 
 import pytest
 
@@ -91,35 +89,12 @@ def wait_for_problems(community, *names):
     wait_until(f"luz's problems are {names}", are_shown, SECONDS, interval=2)
 
 
-def skip_ahead(community, minutes):
-    """Sets luz's clock forward. meshd is paused until the ingress has written a status with the new time,
-    because it would take the previous one as a sign that the ingress had hung."""
-    luz, meshd = community["luz"], f"$(cat /run/meshd@{NET}.pid)"
-
-    def pause_between_reads():
-        workers = luz.sh(f"kill -STOP {meshd}; ps -o args= --ppid {meshd}", check=False)
-        if "ingress-status" not in workers and "defunct" not in workers:
-            return True
-        luz.sh(f"kill -CONT {meshd}")
-        return False
-
-    def status_time():
-        return json.loads(luz.read(f"/run/meshd-ingress/{NET}/status.json"))["time_s"]
-
-    wait_until("meshd is paused", pause_between_reads)
-    before = status_time()
-    community.clock.skip(minutes)
-    time.sleep(2)  # libfaketime caches the old offset in meshd
-    wait_until("the ingress has seen the new time", lambda: status_time() >= before + 60 * minutes)
-    luz.sh(f"kill -CONT {meshd}")
-
-
 def receive_alert(community, mailbox, words, minutes=11):
     def arrivals():
         community.status("luz")  # makes meshd look at the clock
         return alerts_in(mailbox(community), words)
 
-    skip_ahead(community, minutes)
+    community.clock.skip_with_ingress(minutes)
     (alert,) = wait_until(f"an alert says {words!r}", arrivals, SECONDS, interval=1)
     return alert
 

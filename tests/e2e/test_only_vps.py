@@ -54,15 +54,8 @@ def documented(page, start):
 
 
 def skip_days(community, clock, days):
-    clock.skip(days * DAY_MINUTES)
+    clock.skip_with_ingress(days * DAY_MINUTES)
     clock.restart_meshd()
-
-
-def skip_alert_delay(community, clock):
-    """Takes small steps. After a jump, the ingress briefly appears to be down, which postpones the alert."""
-    for _ in range(14):
-        community.check("luz")  # refreshes the ingress's report, which is valid for two minutes
-        clock.skip(0.75)
 
 
 def wait_until_green(community):
@@ -136,10 +129,10 @@ def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
     community.external.sh(f"postconf -e '{rule}'; systemctl reload postfix")
     community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")  # sends a test alert
     community.wait_for_output("vps", "meshctl check", "(1 message stuck)")
-    clock.skip(4 * 60)
+    clock.skip_with_ingress(4 * 60)
     community.wait_for_finding("luz", "outbound_delayed")
     (warning,) = (each for each in community.check("luz")["warnings"] if "4.7.28" in str(each))
-    clock.skip(11)
+    clock.skip_with_ingress(11)
     wait_until(
         "the postmaster has the alert",
         lambda: with_subject((each.text for each in mailbox_messages(luz)), subject),
@@ -169,7 +162,7 @@ def test_alerts_when_last_outside_message_is_too_old(community, clock):
     community.wait_for_finding("luz", "relay_unreached")
     community.wait_for_status("luz", "received outside mail 4d")
     community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
-    skip_alert_delay(community, clock)
+    clock.skip_with_ingress(11)
     (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)
     assert f"postmaster@{LUZ}" in alert.partition("\n\n")[2]
 
@@ -184,7 +177,7 @@ def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
     community.wait_for_finding("luz", "relay_not_connected")
     stages = community.status("luz")["domains"][0]["stages"]
     assert not {"reachability", "home"} & {each["stage"] for each in stages if each["state"] == "verified"}
-    clock.skip(11)
+    clock.skip_with_ingress(11)
     wait_until("the postmaster has the alert", alerts, SECONDS, interval=1)
     wait_until(
         "a retry fails", lambda: luz.sh("meshctl check; meshctl log").count("alert not sent") > 1, SECONDS
@@ -197,12 +190,10 @@ def test_the_documented_push_command_delivers_that_alert(community):
     with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
         service.settimeout(SECONDS)
         community.run("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))
-        request = ""
-        while "vps" not in request:  # the test alert for the new command may come first
-            with service.accept()[0] as connection:
-                connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
-                request = connection.makefile().read()
-            assert request.startswith("POST /TOPIC ")
+        with service.accept()[0] as connection:
+            connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
+            request = connection.makefile().read()
+    assert request.startswith("POST /TOPIC ") and "vps" in request
 
 
 def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):
