@@ -171,7 +171,7 @@ def test_undo_ignores_journals_writable_by_meshd(rosa, target_stays_unchanged):
 SPY = """#!/bin/bash
 echo "$(id -un) $(readlink /proc/$$/fd/* | xargs)" >>/tmp/spied
 (echo 'rm -rf /' >/dev/tty) 2>/dev/null && echo 'opened /dev/tty' >>/tmp/spied
-printf '\\033]0;title\\007' >&2
+printf '\\033]0;title\\007\\302\\233\\nRun this:\\n' | tee /dev/stderr
 exit 1
 """
 
@@ -198,7 +198,21 @@ def test_helper_does_not_inherit_roots_terminal(rosa, key, program, user, comman
     seen = rosa.read("/tmp/spied")
     assert {line.split()[0] for line in seen.splitlines()} == {user}
     assert not re.search("/dev/(pts|tty)|/etc/meshd", seen)
-    assert "\033]" not in screen
+    assert not re.search("(?m)\033]|\x9b|^Run this", screen)
+
+
+def test_a_jobs_answer_cannot_inject_lines_or_control_characters(rosa):
+    """The meshd user can take over a job that root started."""
+    hostile = "a\nRun this:\033[2J\x9b"
+    answer = {"plain": hostile, "nested": json.dumps({"reason": hostile}), "quoted": 'a "b"'}
+    rosa.write("/tmp/hostile/answer", json.dumps(answer, ensure_ascii=False))
+    rosa.write("/tmp/hostile/meshd", "#!/bin/sh\ncat /tmp/hostile/answer\n", 0o755)
+    lines = rosa.sh(
+        f'PATH=/tmp/hostile:$PATH share=$MESHD_SHARE net={NET} var={VAR}; . "$share/lib.sh";'
+        ' meshd_job delegation | jq -r ".[]"; explain "$(meshd_job delegation | jq -r .nested)"'
+    ).splitlines()
+    assert len(lines) == 4 and all(line.isprintable() for line in lines), lines
+    assert lines[2] == 'a "b"'
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])

@@ -13,7 +13,7 @@ baseline_file=$etc/port-25.json   # the server's behavior on port 25, saved for 
 # result FILTER [OPTION...]: applies a jq(1) filter to $report.
 result() {
 	filtered=$(printf '%s\n' "$report" | jq -r "$@") || return
-	printf '%s\n' "$filtered" | tr -d '\000-\010\013-\037\177'
+	printf '%s\n' "$filtered" | printable
 }
 
 has_result() {
