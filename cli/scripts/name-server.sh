@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# shellcheck shell=sh
+#
+# Checks that the operator's name server could load its configuration. `setup publisher` and `undo` do so
+# before they restart it.
+#
+# The server's account may be compromised, and the server's tools follow links and load plugins from files
+# that this account can write. They therefore run as that account. The exceptions are nsd-checkconf and
+# `pdns_server --config`, which read only root's files.
+: || . "$share/variables.sh" # for shellcheck
+
+nsd_conf=$nsd_config_dir/nsd.conf knot_conf=$knot_config_dir/knot.conf
+
+# select_name_server SERVICE: sets $name_server, $software, $server_program and $account.
+select_name_server() {
+	name_server=$1
+	case $1 in
+	nsd) software=nsd server_program=nsd account=nsd ;;
+	knot) software=knot server_program=knotd account=knot ;;
+	named) software=bind server_program=named account=$bind_user ;;
+	pdns) software=powerdns server_program=pdns_server account=$powerdns_user ;;
+	esac
+}
+
+# as_server PROGRAM [ARGUMENT...]: runs PROGRAM as the name server's account.
+as_server() {
+	as_user "$account" "$@"
+}
+
+# require_separate_account: exits if the server's account is missing, or if any account but root can write to
+# a directory in which root edits files, or to a file that root parses.
+require_separate_account() {
+	id "$account" >/dev/null 2>&1 ||
+		die "Nothing was changed, because the account %s does not exist.
+			The tools for %s must run as that account." "$account" "$name_server"
+	case $software in
+	nsd) set -- "$nsd_config_dir" "$nsd_conf" "$nsd_conf.d" "$nsd_conf.d"/*.conf ;;
+	knot) set -- "$knot_config_dir" ;;
+	bind) set -- "${bind_config_file%/*}" ;;
+	powerdns)
+		zone_list=$(powerdns_zone_list)
+		set -- "$powerdns_config_dir" "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
+			"$powerdns_config_dir"/pdns.d/*.conf "${zone_list%/*}"
+		;;
+	esac
+	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm /022 \) -print 2>/dev/null) || :
+	[ -z "$writable" ] ||
+		die "Nothing was changed, because another account could become root by changing these paths:
+			%s
+			If %s writes zone files there, move them first. Then make the paths writable
+			only by root (chown root, chmod go-w), and run this command again." \
+			"$(quote "$writable")" "$name_server"
+}
+
+# is_pool ZONE: a pool's zone file needs no check, since the server can transfer the zone again.
+is_pool() {
+	has_word "${pools:-}" "$1"
+}
+
+# nsd_option NAME: prints the values in effect, wherever they are set.
+nsd_option() {
+	nsd-checkconf -o "$1" "$nsd_conf" 2>/dev/null || :
+}
+
+# powerdns_setting PATTERN: prints the values of all matching settings in the operator's files.
+powerdns_setting() {
+	for file in "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir"/pdns.d/*.conf; do
+		[ "${file##*/}" = meshd.conf ] || sed -n "s/ *#.*//; s/^ *$1 *= *//p" "$file" 2>/dev/null || :
+	done
+}
+
+# powerdns_zone_list: prints the file that lists the BIND backend's zones, if there is one.
+powerdns_zone_list() {
+	powerdns_setting bind-config | tail -n 1
+}
+
+# --- check_SOFTWARE: prints an error and fails if a restart would lose the server or one of its zones ---
+
+# shellcheck disable=SC2016 # the inner shell expands its arguments
+check_nsd() {
+	nsd-checkconf "$nsd_conf" || return
+	zones_dir=/$(nsd_option zonesdir)
+	for zone in $(nsd_option zones); do
+		! is_pool "$zone" || continue
+		file=$(nsd-checkconf -f -z "$zone" -o zonefile "$nsd_conf")
+		as_server env -C "$zones_dir" sh -c '[ ! -f "$2" ] || nsd-checkzone "$1" "$2"' - "$zone" "$file" \
+			>/dev/null || return
+	done
+}
+
+# A secondary zone may have no file yet, so only errors inside a file count.
+check_knot() {
+	as_server knotc -c "$knot_conf" conf-check >/dev/null || return
+	! as_server knotc -c "$knot_conf" zone-check 2>&1 | grep 'error.*zone loader'
+}
+
+check_bind() {
+	report=$(as_server named-checkconf -z 2>&1) && return
+	printf '%s\n' "$report" | grep -v ': loaded serial'
+	return 1
+}
+
+check_powerdns() {
+	pdns_server --config=check && as_server pdnsutil list-all-zones >/dev/null || return
+	[ -n "$(powerdns_zone_list)" ] || return 0
+	as_server pdnsutil check-all-zones 2>/dev/null | grep 'not loaded' |
+		while IFS=\' read -r before zone after; do
+			is_pool "$zone" || lacks_zone "$zone" || { echo "$before'$zone'$after" && exit 1; }
+		done
+}
+
+# reject_config ERROR: quotes the output of a failed check and exits.
+reject_config() {
+	die "Nothing was changed, and %s was not restarted, because its configuration has a problem:
+		%s
+		Fix it, then run this command again." "$name_server" "$(quote "$1" | tail -n 10)"
+}
