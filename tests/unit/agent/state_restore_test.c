@@ -61,7 +61,7 @@ static void start(void)
 	state_restore(&agent);
 }
 
-static void stop(void)
+static void shut_down(void)
 {
 	state_db_close(agent.state_db);
 	core_destroy(agent.core);
@@ -78,7 +78,7 @@ static int save_one_entry(void **state)
 	state_db_put(agent.state_db, "old", text_bytes("replaced"));
 	state_db_put(agent.state_db, "old", text_bytes("value"));
 	assert_true(state_db_flush(agent.state_db));
-	stop();
+	shut_down();
 	return 0;
 }
 
@@ -93,7 +93,7 @@ static void keeps_old_file_if_never_flushed(void **state)
 {
 	(void)state;
 	start();
-	stop();
+	shut_down();
 	assert_true(is_on_disk("old"));
 }
 
@@ -102,7 +102,7 @@ static void restored_entries_are_written_to_the_new_file(void **state)
 	(void)state;
 	start();
 	assert_true(state_db_flush(agent.state_db));
-	stop();
+	shut_down();
 	assert_true(is_on_disk("old"));
 }
 
@@ -118,7 +118,7 @@ static void buffers_changes_until_disk_is_writable(void **state)
 
 	assert_int_equal(rmdir(db_path(".new").text), 0);
 	assert_true(state_db_flush(agent.state_db));
-	stop();
+	shut_down();
 	assert_true(is_on_disk("new"));
 	assert_false(is_on_disk("old"));
 }
