@@ -9,7 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CMOCKA_DISABLE_DEPRECATION_WARNINGS /* cmocka 2 deprecates assert_in_range(), but 1.1 has no other */
+#define CMOCKA_DISABLE_DEPRECATION_WARNINGS /* cmocka 2 deprecates assert_in_range(), but 1.1 has no other   \
+                                             */
 #include <cmocka.h>
 #include <sodium.h>
 

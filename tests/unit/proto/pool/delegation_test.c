@@ -107,13 +107,22 @@ static void a_failed_lookup_changes_nothing(void **state)
 	assert_string_equal(delegation.list[0].name, "ns1.test");
 	assert_string_equal(delegation.list[1].name, "ns3.test");
 
-	assert_int_equal(lookup(JOB_ERROR_TIMEOUT), 5000);
+	assert_int_equal(lookup(JOB_ERROR_TIMEOUT), 10000);
 	assert_int_equal(delegation.count, 2);
 	assert_int_equal(task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms, ctx.now.mono_ms);
 
 	lookup(JOB_OK);
 	assert_true(delegation.count == 0 && delegation.is_undelegated &&
 	            task_get(&ctx, JOB_DELEGATION, NO_SUBJECT)->failing_ms == 0);
+}
+
+static void a_failing_lookup_backs_off_to_a_minute(void **state)
+{
+	static const int64_t waits_ms[] = {5000, 10000, 20000, 40000, 60000, 60000};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof waits_ms / sizeof *waits_ms; i++)
+		assert_int_equal(lookup(JOB_ERROR_TIMEOUT), waits_ms[i]);
 }
 
 static void checks_resolver_even_without_pool(void **state)
@@ -182,6 +191,6 @@ static void counts_server_shared_by_two_pools_once(void **state)
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(checks_resolver_even_without_pool),
-        CASE(identifies_publisher_by_delegated_address_and_name),
+UNIT_MAIN(CASE(a_failed_lookup_changes_nothing), CASE(a_failing_lookup_backs_off_to_a_minute),
+        CASE(checks_resolver_even_without_pool), CASE(identifies_publisher_by_delegated_address_and_name),
         CASE(a_secondary_is_stale_from_when_it_first_lagged), CASE(counts_server_shared_by_two_pools_once))
