@@ -3,17 +3,18 @@
 
 #include "proto/util/alloc.h"
 
-/* Parses "PIN,PIN...". */
+/* Parses one to PINS_MAX pins, in hexadecimal and separated by commas. */
 static bool parse_pins(struct bytes list, struct home *home)
 {
-	enum { HEX_LENGTH = 2 * PIN_SIZE };
+	while (home->pin_count < PINS_MAX) {
+		const uint8_t *comma = memchr(list.data, ',', list.length);
+		size_t length = comma != NULL ? (size_t)(comma - list.data) : list.length;
 
-	for (size_t at = 0; at + HEX_LENGTH <= list.length && home->pin_count < PINS_MAX;
-	        at += HEX_LENGTH + 1) {
-		if (!field_hex(bytes_of(list.data + at, HEX_LENGTH), home->pins[home->pin_count++], PIN_SIZE))
+		if (!field_hex(bytes_of(list.data, length), home->pins[home->pin_count++], PIN_SIZE))
 			return false;
-		if (at + HEX_LENGTH == list.length || list.data[at + HEX_LENGTH] != ',')
-			return at + HEX_LENGTH == list.length;
+		if (comma == NULL)
+			return true;
+		list = bytes_of(comma + 1, list.length - length - 1);
 	}
 	return false;
 }
