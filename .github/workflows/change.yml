@@ -23,7 +23,7 @@ jobs:
       image: debian:trixie
       options: --privileged # for namespaces
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: dev/check --unit
 
   all:
@@ -37,10 +37,10 @@ jobs:
       image: debian:${{ matrix.debian }}
       options: --privileged # for namespaces and /dev/net/tun
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.debian }}
           path: build/check/*.log

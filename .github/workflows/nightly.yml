@@ -24,12 +24,12 @@ jobs:
       image: buildpack-deps:bookworm-scm # Debian with git
       options: --privileged # for namespaces and /dev/net/tun
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # 2.4 is built from its commit
       - run: dev/platforms --package
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: build/platforms/*.log

@@ -24,14 +24,14 @@ jobs:
       image: buildpack-deps:bookworm-scm # Debian with git
       options: --privileged # for namespaces and qemu
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # dev/debian cannot copy a shallow clone
       - run: dev/release - "${DOWNLOAD_URL:?}"
         env:
           SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
           DOWNLOAD_URL: ${{ vars.DOWNLOAD_URL }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: download
           path: build/download
