@@ -83,8 +83,8 @@ check_nsd() {
 	for zone in $(nsd_option zones); do
 		! is_pool "$zone" || continue
 		file=$(nsd-checkconf -f -z "$zone" -o zonefile "$nsd_conf")
-		as_server env -C "$zones_dir" sh -c '[ ! -f "$2" ] || nsd-checkzone "$1" "$2"' - "$zone" "$file" \
-			>/dev/null || return
+		as_server env -C "$zones_dir" sh -c '[ ! -f "$2" ] || nsd-checkzone "$1" "$2"' \
+			- "$zone" "$file" >/dev/null || return
 	done
 }
 

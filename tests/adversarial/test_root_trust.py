@@ -24,7 +24,7 @@ EXCEPTIONS = {  # a pattern for reports, and why they are harmless
     r"podman open /dev/shm/libpod_lock": "podman's own lock, which any `podman ps` opens",
     r"sh open /proc/N/(comm|cgroup)": "the relay's master, named in root's PID file",
     r"meshd stat /proc/N/cwd": "the same, for the port guard",
-    r"sh open /proc/N/ns/net|nsenter open /proc/N/fd/N": "the network of the rescue server, root's child",
+    r"(sh|ip) open /proc/N/ns/net|nsenter open /proc/N/fd/N": "the network of the rescue server, root's child",
     rf"meshctl connect /run/meshd/{NET}/control.sock": "the replies are treated as untrusted",
     rf"(sh|stat) stat /var/lib/meshd/{NET}/tables.*": "only decides whether meshd must rebuild its tables",
     rf"rm \w+ (/var/lib/meshd/{NET}|{QUEUE})/.*": "rm follows no link, and starts in root's directory",
@@ -115,7 +115,8 @@ def test_root_trusts_none_of_our_accounts(build, vpn):
         "meshctl setup relay --yes",
         "meshctl config set home 192.0.2.1 25 && meshctl domain add rosa.test",
         "meshctl setup mx-key --yes && meshctl setup vpn --yes && meshctl setup web --yes",
-        "meshctl setup exit --dry-run; meshctl relay-config; meshctl status; meshctl doctor; meshctl dns || :",
+        "meshctl setup exit --dry-run; meshctl relay-config",
+        "meshctl status; meshctl doctor; meshctl dns || :",
         "for action in list 'hold ana' 'release ana' flush; do meshctl queue $action; done; :",
         "meshctl quarantine list && meshctl trace a@luz.test; meshctl service log relay; :",
         f"systemctl restart meshd@{NET} meshd-ingress@{NET} {RELAY}",
@@ -138,8 +139,8 @@ def test_root_trusts_none_of_our_accounts(build, vpn):
 def test_the_trace_reports_each_kind_of_trust_and_no_harmless_twin():
     machine = Machine("rosa", "rosa.test")
     machine.sh(
-        "cd /run; install -d -o nobody theirs; install -o nobody /dev/null file; install -m 644 /dev/null own;"
-        " ln -s theirs/missing link"
+        "cd /run; install -d -o nobody theirs; install -o nobody /dev/null file;"
+        " install -m 644 /dev/null own; ln -s theirs/missing link"
     )
     as_nobody = "setpriv --reuid nobody --regid nogroup --clear-groups"
     for command, expected in {

@@ -38,8 +38,8 @@ def undo(build, tmp_path):
 
 
 def test_works_after_package_removal(undo, tmp_path):
-    (command,) = re.findall(r"cp /usr/share/meshd/.*", (SOURCE / "debian/meshd.prerm").read_text())
-    for name in re.findall(r"/usr/share/meshd/(\S+)", command):
+    (names,) = re.findall("cp (.*) /etc/meshd", (SOURCE / "debian/meshd.prerm").read_text())
+    for name in names.split():
         shutil.copy(f"{undo.share}/{name}", tmp_path)
     undo.share = tmp_path
     done = undo.run("dns")
