@@ -5,8 +5,8 @@
 # before they restart it.
 #
 # The server's account may be compromised, and the server's tools follow links and load plugins from files
-# that this account can write. They therefore run as that account. The exceptions are nsd-checkconf and
-# `pdns_server --config`, which read only root's files.
+# that this account can write. They therefore run as that account. The exception is nsd-checkconf, since
+# NSD itself reads its configuration as root.
 : || . "$share/variables.sh" # for shellcheck
 
 nsd_conf=$nsd_config_dir/nsd.conf knot_conf=$knot_config_dir/knot.conf
@@ -43,7 +43,8 @@ require_separate_account() {
 			"$powerdns_config_dir"/pdns.d/*.conf "${zone_list%/*}"
 		;;
 	esac
-	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm /022 \) -print 2>/dev/null) || :
+	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm -o+w -o -perm -g+w ! -group 0 \) -print \
+		2>/dev/null) || :
 	[ -z "$writable" ] ||
 		die "Nothing was changed, because another account could become root by changing these paths:
 			%s
@@ -74,6 +75,11 @@ powerdns_zone_list() {
 	powerdns_setting bind-config | tail -n 1
 }
 
+# powerdns_has_loaded ZONE: succeeds if the running server has this zone of the BIND backend in memory.
+powerdns_has_loaded() {
+	as_server pdns_control bind-domain-extended-status "$1" 2>/dev/null | grep -qE 'Loaded: (1|true)'
+}
+
 # --- check_SOFTWARE: prints an error and fails if a restart would lose the server or one of its zones ---
 
 # shellcheck disable=SC2016 # the inner shell expands its arguments
@@ -101,11 +107,13 @@ check_bind() {
 }
 
 check_powerdns() {
-	pdns_server --config=check && as_server pdnsutil list-all-zones >/dev/null || return
+	as_server pdns_server --config=check && as_server pdnsutil list-all-zones >/dev/null || return
 	[ -n "$(powerdns_zone_list)" ] || return 0
 	as_server pdnsutil check-all-zones 2>/dev/null | grep 'not loaded' |
 		while IFS=\' read -r before zone after; do
-			is_pool "$zone" || lacks_zone "$zone" || { echo "$before'$zone'$after" && exit 1; }
+			if is_pool "$zone" || ! powerdns_has_loaded "$zone"; then continue; fi
+			echo "$before'$zone'$after"
+			exit 1
 		done
 }
 

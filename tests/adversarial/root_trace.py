@@ -106,6 +106,8 @@ class RootTrace:
             path = os.path.join(directory or process.cwd, name)
             if process.uid == 0 and not has_failed and (action == "mkdir" or "O_EXCL" in arguments):
                 self._created.add(os.path.normpath(path))
+            if process.program == "rm" and directory not in ("", process.cwd):
+                continue  # rm -r descends by descriptor, and follows no link
             is_used = action in ("open", "execve") and "O_DIRECTORY" not in arguments
             if process.uid == 0 and process.is_ours and self._is_exposed(pid, path, is_used):
                 yield f"{process.program} {action} {os.path.normpath(path)}"

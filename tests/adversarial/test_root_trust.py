@@ -24,10 +24,10 @@ EXCEPTIONS = {  # a pattern for reports, and why they are harmless
     r"podman open /dev/shm/libpod_lock": "podman's own lock, which any `podman ps` opens",
     r"sh open /proc/N/(comm|cgroup)": "the relay's master, named in root's PID file",
     r"meshd stat /proc/N/cwd": "the same, for the port guard",
-    r"(sh|ip) open /proc/N/ns/net|nsenter open /proc/N/fd/N": "the network of the rescue server, root's child",
+    r"(sh|ip) open /proc/N/ns/net|nsenter open /proc/N/fd/N": "the network of root's rescue server",
     rf"meshctl connect /run/meshd/{NET}/control.sock": "the replies are treated as untrusted",
     rf"(sh|stat) stat /var/lib/meshd/{NET}/tables.*": "only decides whether meshd must rebuild its tables",
-    rf"rm \w+ (/var/lib/meshd/{NET}|{QUEUE})/.*": "rm follows no link, and starts in root's directory",
+    rf"rm \w+ /var/lib/meshd/{NET}/last-queue": "rm follows no link in the last name of a path",
     r"(rm \w+|sh stat) /var/lib/powerdns/meshd-dnssec.sqlite3": "root only tests for it, or deletes it",
     rf"touch open {QUEUE}/expired": "it is in root's directory, and root does not read it",
     rf"[\w-]+ (connect|bind|unlink) {QUEUE}/(public|private)/\w+": "the postfix account; see SECURITY.md",
@@ -44,8 +44,12 @@ BIND_OPTIONS = """
 echo 'options { directory "/var/cache/bind"; dnssec-validation no; recursion no; };
     include "/etc/bind/rndc.key";' >/etc/bind/named.conf.options
 """
+NSD_ZONE = r"""
+printf 'zone:\n name: own.example\n zonefile: /var/lib/nsd/own\n' >/etc/nsd/nsd.conf.d/own.conf
+echo 'own.example. 60 SOA ns.own.example. h.own.example. 1 60 60 60 60' >/var/lib/nsd/own
+"""
 NAME_SERVERS = {  # the unit, and how its operator has prepared it
-    "nsd": ("nsd", ""),
+    "nsd": ("nsd", NSD_ZONE),
     "knot": ("knot", ""),
     "bind": ("named", BIND_OPTIONS),
     "powerdns-files": ("pdns", "cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: ."),
