@@ -267,7 +267,7 @@ bool delegation_on_result(struct delegation *delegation, struct context *ctx, co
 
 const struct reason *delegation_lasting_failure(const struct context *ctx)
 {
-	enum { GRACE_MS = 30000 }; /* several lookups, at 5 s each */
+	enum { GRACE_MS = 30000 }; /* three lookups: at 0, 5 and 15 s */
 	const struct observation *seen = task_get(ctx, JOB_DELEGATION, NO_SUBJECT);
 
 	return seen->failures > 1 && ctx->now.mono_ms > seen->failing_ms + GRACE_MS ? seen->reason : NULL;

@@ -5,8 +5,8 @@
  *
  * The interval is one minute, or five in steady state (util/steady_state.h). It drops to 15 s while a name
  * server is down or has no address for our KEY16.POOL. A failed lookup keeps the previous result and is
- * retried after 5 s. When our card changes, the answers may change too, so polling restarts at 2 s and backs
- * off.
+ * retried after 5 s, backing off to a minute. When our card changes, the answers may change too, so polling
+ * restarts at 2 s and backs off.
  *
  * Task: JOB_DELEGATION.
  * No I/O, clock or global state. Aborts when out of memory.
