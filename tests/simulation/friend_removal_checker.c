@@ -70,12 +70,28 @@ static void check_nothing_more_is_queued(
 		        relay->name, home->name);
 }
 
+/*
+ * A home cannot admit a new relay while its disk is full. It has to catch up afterward, unless meshd stopped
+ * in between and lost the roster that it couldn't write.
+ */
+static bool may_have_stale_roster(const struct world *world, const struct pair *pair, const struct node *home)
+{
+	const int64_t *until_ms = home->fault_until_ms;
+	int64_t stopped_ms = max_ms(until_ms[FAULT_POWER_OFF], until_ms[FAULT_AGENT_DOWN]);
+
+	return until_ms[FAULT_DISK_FULL] > world->now_ms - RECOVERY_MS ||
+	       min_ms(until_ms[FAULT_DISK_FULL], stopped_ms) > pair->connected_ms;
+}
+
 static void check_nothing_is_stranded(
         struct world *world, const struct pair *pair, const struct node *relay, const struct node *home)
 {
 	unsigned count = mta_count_queued_for(world, relay, home);
 	enum excuse excuse = is_blocked(relay, home) ? EXCUSE_RELAY_CUT_OFF : excuse_stale(pair, relay, home);
 
+	if (excuse == EXCUSE_NONE && network_has_link(world, relay, home) &&
+	        may_have_stale_roster(world, pair, home))
+		excuse = EXCUSE_ROSTER_UNWRITTEN;
 	if (count == 0 || !rule_applies(world, RULE_NOTHING_STRANDED, excuse))
 		return;
 	if (!network_has_link(world, relay, home))
