@@ -530,6 +530,12 @@ static void load_settings(struct world *world, struct node *node)
 
 void node_reload(struct world *world, struct node *node)
 {
+	const struct domain *first =
+	        node->first_domain != NULL ? world_find_domain(world, node->first_domain) : NULL;
+
+	/* Like a restart, removing the domain that holds the MX host resets the limit on dns_command. */
+	if (first != NULL && !first->is_claimed[node->index])
+		node->provider.full_ms = 0;
 	world->edited_ms = max_ms(world->edited_ms, world->now_ms);
 	load_settings(world, node);
 }
