@@ -242,10 +242,11 @@ static void run_pool_dnssec(const struct job_call *call)
 /* Returns true if the MTA of `relay` answers the probe for that host name with that key (SPEC 11.2). */
 static bool answers_probe(const struct node *relay, const struct relay_probe_request *request)
 {
+	const struct domain_list *hosts = &relay->mta.routes.probe_hosts;
 	bool knows_host = false;
 
-	for (unsigned i = 0; i < POOLS_MAX; i++)
-		knows_host |= strcmp(relay->mta.probe_hosts[i], request->host) == 0;
+	for (unsigned i = 0; i < hosts->count; i++)
+		knows_host |= strcmp(hosts->names[i], request->host) == 0;
 	return relay->is_byzantine || (knows_host && memcmp(relay->key, request->key, KEY_SIZE) == 0);
 }
 
@@ -433,30 +434,11 @@ static void run_recipient_maps(const struct job_call *call)
 
 static void run_route_maps(const struct job_call *call)
 {
-	const struct route_maps_request *request = &call->request->route_maps;
-	struct route_maps_result *result = &call->result->route_maps;
-	struct mta *mta = &call->node->mta;
-
-	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL)) {
+	if (node_has_fault(call->world, call->node, FAULT_DISK_FULL))
 		job_result_fail(call->result, JOB_ERROR_FAILED, text_reason("No space left on device"));
-		return;
-	}
-	for (unsigned i = 0; i < request->probe_hosts.count && i < POOLS_MAX; i++)
-		SET_TEXT(mta->probe_hosts[i], request->probe_hosts.names[i]);
-	for (unsigned i = 0; i < mta->route_count; i++)
-		mta->routes[i].is_listed = false;
-	for (unsigned i = 0; i < request->count; i++)
-		mta_set_route(call->world, call->node, &request->routes[i]);
-	for (unsigned i = 0; i < mta->route_count; i++) {
-		const struct mta_route *route = &mta->routes[i];
-		struct route_entry *entry;
-
-		if (route->is_listed)
-			continue;
-		entry = array_add(&result->unlisted, &result->count, sizeof *entry);
-		entry->domain = array_copy(route->domain, strlen(route->domain), 1);
-		entry->next_hop = route->next_hop;
-	}
+	else
+		mta_set_routes(
+		        call->world, call->node, &call->request->route_maps, &call->result->route_maps);
 }
 
 static void run_relay_roster(const struct job_call *call)

@@ -2,11 +2,14 @@
 #include "tests/simulation/mta.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/milter/policy.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
+#include "proto/util/sorted.h"
+#include "store/codec/route_lines.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
@@ -30,76 +33,102 @@ struct domain_name mta_banner(const struct node *node)
 
 /* --- Lookup tables --- */
 
-static struct mta_route *find_route(const struct node *node, const char *domain)
+static const struct route_entry *find_route(const struct node *node, const char *domain)
 {
-	for (unsigned i = 0; i < node->mta.route_count; i++) {
-		if (strcmp(node->mta.routes[i].domain, domain) == 0)
-			return &node->mta.routes[i];
-	}
-	return NULL;
+	const struct stored_routes *routes = &node->mta.routes;
+
+	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
 }
 
-static bool accepts_new_mail(const struct mta_route *route)
+static bool accepts_new_mail(const struct route_entry *route)
 {
 	return route != NULL && (route->state == ROUTE_ACTIVE || route->state == ROUTE_OVER_QUOTA);
 }
 
-static const char *route_state_text(enum route_state state)
+static void check_next_hop(struct world *world, const struct node *node, const struct route_entry *route)
 {
-	static const char *const texts[ROUTE_STATES] = {
-	        [ROUTE_ACTIVE] = "active",
-	        [ROUTE_OVER_QUOTA] = "over quota",
-	        [ROUTE_EXPIRED] = "expired",
-	        [ROUTE_ON_HOLD] = "on hold",
-	        [ROUTE_DELETED] = "deleted",
-	};
+	const struct node *home = node_at_vpn(world, &route->next_hop.address);
 
-	return texts[state];
-}
-
-static void check_next_hop(struct world *world, const struct node *node, const struct route_entry *entry)
-{
-	const struct node *home = node_at_vpn(world, &entry->next_hop.address);
-
-	if (entry->state != ROUTE_DELETED && !address_is_loopback(&entry->next_hop.address) &&
+	if (route->state != ROUTE_ON_HOLD && !address_is_loopback(&route->next_hop.address) &&
 	        rule_fails(world, RULE_ROUTES_TO_FRIENDS,
 	                home != NULL && (node->friends[home->index] || node->unfriended_ms[home->index] > 0)))
 		violation(world, RULE_ROUTES_TO_FRIENDS,
-		        "%s routes %s to %s, which is not a friend's address", node->name, entry->domain,
-		        address_text(&entry->next_hop.address).text);
+		        "%s routes %s to %s, which is not a friend's address", node->name, route->domain,
+		        address_text(&route->next_hop.address).text);
 }
 
-void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry)
+static void trace_changes(const struct world *world, const struct node *node, const struct stored_routes *old)
+{
+	for (unsigned i = 0; i < old->count; i++) {
+		if (find_route(node, old->list[i].domain) == NULL)
+			trace(world, node, "route %s deleted", old->list[i].domain);
+	}
+	for (unsigned i = 0; i < node->mta.routes.count; i++) {
+		const struct route_entry *route = &node->mta.routes.list[i];
+		const struct route_entry *before =
+		        sorted_find(old->list, old->count, sizeof *old->list, route->domain, by_name_at);
+		const struct address *address = &route->next_hop.address;
+
+		if (before == NULL || before->state != route->state ||
+		        address_compare(&before->next_hop.address, address) != 0)
+			trace(world, node, "route %s %s %s", route->domain,
+			        route_state_keywords[route->state],
+			        address->length > 0 ? address_text(address).text : "");
+	}
+}
+
+/* Records what the checkers need to know about the history of a domain's route. */
+static void note_route(const struct world *world, struct node *node, const struct domain *domain)
+{
+	const struct route_entry *route = find_route(node, domain->name);
+	struct mta *mta = &node->mta;
+
+	if (!accepts_new_mail(route))
+		mta->accepts_since_ms[domain->index] = 0;
+	else if (mta->accepts_since_ms[domain->index] == 0)
+		mta->accepts_since_ms[domain->index] = world->now_ms;
+	if (route == NULL)
+		mta->routed_to[domain->index] = (struct address){.length = 0};
+	else if (route->state != ROUTE_ON_HOLD)
+		mta->routed_to[domain->index] = route->next_hop.address;
+}
+
+/* Returns the routes as they are read back from their file, and sets `text`, which they borrow from. */
+static struct stored_routes write_and_read(const struct stored_routes *routes, struct buffer *text)
+{
+	char *rendered = route_lines_render(routes);
+
+	*text = (struct buffer){.max = SIZE_MAX};
+	buffer_append_texts(text, rendered);
+	free(rendered);
+	return route_lines_parse(text);
+}
+
+void mta_set_routes(struct world *world, struct node *node, const struct route_maps_request *request,
+        struct route_maps_result *result)
 {
 	struct mta *mta = &node->mta;
-	struct mta_route *route = find_route(node, entry->domain);
-	const struct domain *known = world_find_domain(world, entry->domain);
-	const struct address *address = &entry->next_hop.address;
+	struct stored_routes old = mta->routes;
+	struct buffer old_text = mta->routes_text;
+	struct stored_routes merged = {
+	        .list = array_copy(old.list, old.count, sizeof *old.list), .count = old.count};
 
-	check_next_hop(world, node, entry);
-	if (route == NULL || route->state != entry->state ||
-	        address_compare(&route->next_hop.address, address) != 0)
-		trace(world, node, "route %s %s %s", entry->domain, route_state_text(entry->state),
-		        address->length > 0 ? address_text(address).text : "");
-	if (route == NULL) {
-		route = array_add(&mta->routes, &mta->route_count, sizeof *route);
-		snprintf(route->domain, sizeof route->domain, "%s", entry->domain);
-	}
-	if (entry->next_hop.home.pin_count > 0) /* without pins the entry keeps its next hop */
-		route->next_hop = entry->next_hop;
-	route->state = entry->state;
-	route->is_listed = true;
-	if (known != NULL && !accepts_new_mail(route))
-		mta->accepts_since_ms[known->index] = 0;
-	else if (known != NULL && mta->accepts_since_ms[known->index] == 0)
-		mta->accepts_since_ms[known->index] = world->now_ms;
-	if (entry->state == ROUTE_DELETED)
-		*route = mta->routes[--mta->route_count];
+	stored_routes_merge(&merged, request, result);
+	mta->routes = write_and_read(&merged, &mta->routes_text);
+	trace_changes(world, node, &old);
+	for (unsigned i = 0; i < mta->routes.count; i++)
+		check_next_hop(world, node, &mta->routes.list[i]);
+	for (unsigned i = 0; i < world->domain_count; i++)
+		note_route(world, node, &world->domains[i]);
+	stored_routes_fini(&merged);
+	stored_routes_fini(&old);
+	buffer_fini(&old_text);
 }
 
 void mta_wipe_relay(struct mta *mta)
 {
-	mta->route_count = 0;
+	mta->routes.count = 0;
+	memset(mta->routed_to, 0, sizeof mta->routed_to);
 	memset(mta->is_unlisted, 0, sizeof mta->is_unlisted);
 	memset(mta->accepts_since_ms, 0, sizeof mta->accepts_since_ms);
 	memset(mta->backlog, 0, sizeof mta->backlog);
@@ -237,7 +266,7 @@ bool mta_passes_live_mail(struct world *world, const struct node *relay, const s
 
 struct node *mta_next_hop(struct world *world, const struct node *node, const char *domain)
 {
-	const struct mta_route *route = find_route(node, domain);
+	const struct route_entry *route = find_route(node, domain);
 
 	if (!accepts_new_mail(route))
 		return NULL;
@@ -245,15 +274,12 @@ struct node *mta_next_hop(struct world *world, const struct node *node, const ch
 	                                                     : node_at_vpn(world, &route->next_hop.address);
 }
 
-static bool routes_to(const struct mta_route *route, const struct node *home)
-{
-	return route != NULL && address_compare(&route->next_hop.address, &home->vpn) == 0;
-}
-
 bool mta_accepts_for(const struct node *relay, const struct node *home)
 {
-	for (unsigned i = 0; i < relay->mta.route_count; i++) {
-		if (routes_to(&relay->mta.routes[i], home) && accepts_new_mail(&relay->mta.routes[i]))
+	for (unsigned i = 0; i < relay->mta.routes.count; i++) {
+		const struct route_entry *route = &relay->mta.routes.list[i];
+
+		if (accepts_new_mail(route) && address_compare(&route->next_hop.address, &home->vpn) == 0)
 			return true;
 	}
 	return false;
@@ -266,7 +292,8 @@ unsigned mta_count_queued_for(const struct world *world, const struct node *rela
 	for (unsigned i = 0; i < world->mail->pending_count; i++) {
 		const struct mail *mail = world->mail->pending[i];
 
-		count += mail->holder == relay && routes_to(find_route(relay, mail->domain->name), home);
+		count += mail->holder == relay &&
+		         address_compare(&relay->mta.routed_to[mail->domain->index], &home->vpn) == 0;
 	}
 	return count;
 }
@@ -336,8 +363,8 @@ static enum outcome explain_broken_relay(const struct world *world, const struct
 }
 
 /* Returns the home's response to the milter for this domain. Sets `*home` unless the home is down. */
-static enum home_answer ask_home(struct world *world, const struct node *node, const struct mta_route *route,
-        const struct domain *domain, struct node **home)
+static enum home_answer ask_home(struct world *world, const struct node *node,
+        const struct route_entry *route, const struct domain *domain, struct node **home)
 {
 	if (connect_ingress(world, node, &route->next_hop, home) != HOME_GOOD)
 		return HOME_IS_DOWN;
@@ -348,7 +375,7 @@ static enum home_answer ask_home(struct world *world, const struct node *node, c
 	return (*home)->is_byzantine || accepts_domain(*home, node, domain) ? HOME_ACCEPTS : HOME_DECLINES;
 }
 
-static enum milter_decision decide(const struct mta_route *route, bool is_listed, enum home_answer answer)
+static enum milter_decision decide(const struct route_entry *route, bool is_listed, enum home_answer answer)
 {
 	const struct milter_route facts = {.next_hop = route->next_hop,
 	        .is_over_quota = route->state == ROUTE_OVER_QUOTA,
@@ -361,7 +388,7 @@ static enum milter_decision decide(const struct mta_route *route, bool is_listed
 static enum smtp_reply receive_as_relay(struct world *world, struct node *node, struct mail *mail)
 {
 	const struct domain *domain = mail->domain;
-	const struct mta_route *route = find_route(node, domain->name);
+	const struct route_entry *route = find_route(node, domain->name);
 	enum milter_decision decision;
 	enum home_answer answer;
 	struct node *home;
@@ -415,7 +442,7 @@ enum smtp_reply mta_receive(struct world *world, struct node *node, struct mail 
 bool mta_receive_bulk(
         struct world *world, struct node *node, const struct domain *domain, uint64_t count, uint64_t kib)
 {
-	const struct mta_route *route = find_route(node, domain->name);
+	const struct route_entry *route = find_route(node, domain->name);
 	struct backlog *backlog = &node->mta.backlog[domain->index];
 
 	if (!mta_is_reachable(world, node) || !accepts_new_mail(route) ||
@@ -435,7 +462,7 @@ bool mta_has_transport(const struct node *node, const struct domain *domain)
 
 enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail *mail)
 {
-	const struct mta_route *route = find_route(node, mail->domain->name);
+	const struct route_entry *route = find_route(node, mail->domain->name);
 	struct node *home;
 	enum home_status status;
 
@@ -461,7 +488,7 @@ enum smtp_reply mta_forward(struct world *world, struct node *node, struct mail 
 
 bool mta_defers(struct world *world, struct node *node, const char *domain)
 {
-	const struct mta_route *route = find_route(node, domain);
+	const struct route_entry *route = find_route(node, domain);
 	struct node *home;
 
 	if (!accepts_new_mail(route))

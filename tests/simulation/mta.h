@@ -12,14 +12,6 @@
 #include "proto/jobs.h"
 #include "tests/simulation/mail.h"
 
-/* An entry of the lookup tables. */
-struct mta_route {
-	char domain[DOMAIN_LENGTH_MAX + 1];
-	enum route_state state; /* never ROUTE_DELETED */
-	struct next_hop next_hop;
-	bool is_listed; /* included in the latest table update */
-};
-
 /* The local parts that senders use. The one at UNKNOWN_USER has no mailbox. */
 extern const char *const mta_local_parts[WORLD_USERS];
 
@@ -30,9 +22,11 @@ struct domain_name mta_banner(const struct node *node);
 bool mta_is_reachable(const struct world *world, const struct node *node);
 
 /*
- * Adds, changes or deletes a route. Reports a violation unless the next hop is local or is or was a friend.
+ * Applies `request` with the product's merge and file format, and fills the empty `result`. Reports a
+ * violation unless each next hop is local or is or was a friend.
  */
-void mta_set_route(struct world *world, struct node *node, const struct route_entry *entry);
+void mta_set_routes(struct world *world, struct node *node, const struct route_maps_request *request,
+        struct route_maps_result *result);
 
 /* Deletes the relay's tables and caches, as `meshctl undo relay` does. */
 void mta_wipe_relay(struct mta *mta);

@@ -24,6 +24,7 @@
 #pragma once
 
 #include "proto/core.h"
+#include "proto/relay/lookup_tables.h"
 #include "proto/types/key.h"
 #include "proto/upstream/silence.h"
 #include "tests/simulation/rules.h"
@@ -120,12 +121,12 @@ struct mta {
 	              [WORLD_NODES_MAX];    /* the ingress defers the domain from that relay */
 	struct canary_arrival canaries[32]; /* ring buffer of recent arrivals */
 	unsigned canary_count;              /* total arrivals */
-	struct mta_route *routes;
-	unsigned route_count;
-	uint8_t pin[PIN_SIZE];                              /* TLS key pin */
-	char probe_hosts[POOLS_MAX][DOMAIN_LENGTH_MAX + 1]; /* names it answers probes for (SPEC 11.2) */
-	bool is_unlisted[WORLD_DOMAINS_MAX][WORLD_USERS];   /* the home's recipient list lacks that user */
-	int64_t accepts_since_ms[WORLD_DOMAINS_MAX];        /* 0: no route that accepts new mail */
+	struct stored_routes routes;        /* parsed from `routes_text` */
+	struct buffer routes_text;
+	struct address routed_to[WORLD_DOMAINS_MAX];      /* the next hop, or the last one before a hold */
+	uint8_t pin[PIN_SIZE];                            /* TLS key pin */
+	bool is_unlisted[WORLD_DOMAINS_MAX][WORLD_USERS]; /* the home's recipient list lacks that user */
+	int64_t accepts_since_ms[WORLD_DOMAINS_MAX];      /* 0: no route that accepts new mail */
 	struct backlog {
 		uint64_t count, kib;
 		int64_t since_ms;
