@@ -10,12 +10,17 @@ void canary_score_pass(struct canary_score *score, const struct context *ctx)
 
 void canary_score_fail(struct canary_score *score, const struct canary_failure *failure, int64_t sent_ms)
 {
-	if (failure->outcome != CANARY_NONE) {
-		if (score->failing_ms == 0)
-			score->failing_ms = sent_ms;
-		score->failure = *failure;
-		score->is_broken |= failure->at_ms >= score->failing_ms + CANARY_BROKEN_AFTER_MS;
-	}
+	enum canary_outcome outcome = failure->outcome;
+
+	/* Silence on the VPN doesn't show that senders have stopped reaching the relay. */
+	if (outcome == CANARY_NONE || (outcome == CANARY_UNREACHABLE && score->loses_mail))
+		return;
+	if (score->failing_ms == 0)
+		score->failing_ms = sent_ms;
+	score->is_broken |= failure->at_ms >= score->failing_ms + CANARY_BROKEN_AFTER_MS;
+	score->loses_mail = score->is_broken && outcome == score->failure.outcome &&
+	                    (outcome == CANARY_REFUSED || outcome == CANARY_ACCEPTED);
+	score->failure = *failure;
 }
 
 void canary_score_suspend(struct canary_score *score)

@@ -28,8 +28,9 @@ struct canary_failure {
 struct canary_score {
 	int64_t arrived_ms;            /* when a canary last arrived */
 	int64_t failing_ms;            /* send time of the first failed canary since that arrival */
-	struct canary_failure failure; /* the latest failure */
+	struct canary_failure failure; /* the latest failure, other than silence after `loses_mail` */
 	bool is_broken;
+	bool loses_mail; /* it is broken, and rejected or lost two canaries in a row */
 	bool was_listed; /* our card listed the relay before the restart */
 };
 

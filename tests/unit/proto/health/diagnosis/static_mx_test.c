@@ -100,6 +100,19 @@ static void warning_names_the_listed_address_of_a_silent_relay(void **state)
 	assert_int_equal(cluster_warning(LUZ, FINDING_RELAY_NOT_CONNECTED)->address.length, 0);
 }
 
+static void a_bouncing_relay_is_not_ok_once_its_link_is_down(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].canary_fault = CANARY_REFUSED;
+	cluster_wait(600);
+	expect("relay_fails/refused");
+	cluster.nodes[EVA].is_offline = true;
+	cluster_wait(600);
+	expect("relay_fails/refused");
+	set_addresses(1 << ANA);
+	expect("ok");
+}
+
 static void mail_arrives_without_a_pool(void **state)
 {
 	struct route_view *routes;
@@ -484,7 +497,9 @@ static void forgets_removed_pool(void **state)
 
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
-UNIT_MAIN(STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
+UNIT_MAIN(STATIC_TEST(a_bouncing_relay_is_not_ok_once_its_link_is_down),
+
+        STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
         STATIC_TEST(recent_external_mail_verifies_sole_relay),
         STATIC_TEST(ignores_mail_that_predates_probe_failures),
         STATIC_TEST(external_mail_does_not_override_wrong_host),
