@@ -204,19 +204,20 @@ const struct mx_record *mx_find_owner(const struct context *ctx, const struct me
 	return best;
 }
 
-/* For a local domain, stores the MX records that point into a pool. */
-static void store_pool_records(
-        struct mx_status *status, const struct settings *settings, const struct mx_answer *answer)
+/* For a local domain, stores the MX records that point into a pool or to a member. */
+static void store_pool_records(struct mx_status *status, const struct context *ctx,
+        const struct members *members, const struct mx_answer *answer)
 {
 	status->pool_record_count = 0;
-	if (!settings_claims(settings, status->domain))
+	if (!settings_claims(ctx->settings, status->domain))
 		return;
 	for (unsigned i = 0; i < answer->record_count; i++) {
 		const char *host = answer->records[i].host;
 		uint8_t key[KEY16_SIZE];
 		struct mx_record *record;
 
-		if (!settings_is_pool_host(settings, host) && !settings_member_name(settings, host, key))
+		if (!settings_is_pool_host(ctx->settings, host) &&
+		        !mx_host_is_member_name(ctx, members, host, key))
 			continue;
 		record = array_add(&status->pool_records, &status->pool_record_count, sizeof *record);
 		*record = answer->records[i];
@@ -285,7 +286,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, const 
 	status->names_a_key = false;
 	for (unsigned i = 0; i < answer->record_count; i++)
 		status->names_a_key |= key16_parse_label(answer->records[i].host, (uint8_t[KEY16_SIZE]){0});
-	store_pool_records(status, ctx->settings, answer);
+	store_pool_records(status, ctx, members, answer);
 	store_preferred(ctx->settings, status, answer, owner_record);
 }
 

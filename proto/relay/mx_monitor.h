@@ -52,7 +52,7 @@ struct mx_status {
 	char *preferred[MX_PREFERRED_MAX]; /* the most preferred MX hosts, if they come before the owner's */
 	unsigned preferred_count;
 	enum sts_record sts; /* whether a local domain has an MTA-STS record; kept if the lookup fails */
-	/* Local domains only: MX records that point to an individual relay in a pool, or to KEY16.POOL. */
+	/* Local domains only: MX records that point to an individual relay in a pool, or to a member. */
 	struct mx_record *pool_records;
 	unsigned pool_record_count;
 

@@ -78,14 +78,17 @@ static bool is_harmful_host(const char *host, const struct relay_health *relays,
 }
 
 static struct finding classify_pool_host(const struct context *ctx, const struct members *members,
-        const char *host, const struct relay_health *relays, unsigned relay_count)
+        const char *host, bool ties_with_ours, const struct relay_health *relays, unsigned relay_count)
 {
 	uint8_t key[KEY16_SIZE];
 
-	if (settings_member_name(ctx->settings, host, key)) {
+	if (!settings_is_pool_host(ctx->settings, host) && key16_parse_label(host, key)) {
 		if (members_find16(members, key) == NULL)
 			return (struct finding){
 			        .code = FINDING_MX_HOST_UNTESTED, .detail = "unknown", .is_removable = true};
+		/* Senders also use that member's relays, which may include one that we have withdrawn. */
+		if (ties_with_ours && !key16_is_label_of(ctx->key, host))
+			return (struct finding){.code = FINDING_MX_HOST_UNTESTED, .detail = "other_server"};
 	} else if (!is_trusted_host(ctx, host) || is_harmful_host(host, relays, relay_count)) {
 		return finding_with_detail(finding_make(FINDING_MX_HOST_HARMFUL, NULL, NULL), "former_relay");
 	}
@@ -99,7 +102,8 @@ struct finding mx_guard_after_change(const struct context *ctx, const struct mem
 
 	for (unsigned i = 0; i < mx->pool_record_count; i++) {
 		const struct mx_record *record = &mx->pool_records[i];
-		struct finding finding = classify_pool_host(ctx, members, record->host, relays, relay_count);
+		struct finding finding = classify_pool_host(ctx, members, record->host,
+		        record->preference == mx->preference, relays, relay_count);
 
 		if (finding.code == FINDING_NONE)
 			continue;

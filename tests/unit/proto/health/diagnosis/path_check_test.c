@@ -59,6 +59,10 @@ static void distinguishes_each_mx_mistake(void **state)
 	expect_for_mx(cluster_mx(10, ANA, ""), cluster_mx(50, LUZ, ""), "mx_wrong_name/other_member");
 	expect_for_mx(old_mx, cluster_mx(50, LUZ, ""), "ok");
 	expect_for_mx(cluster_mx(10, LUZ, ""), cluster_mx(50, ANA, ""), "ok");
+	/* We win the tie, but senders also use paz's relays, which we don't test. */
+	diagnosis = expect_for_mx(
+	        cluster_mx(10, LUZ, ""), cluster_mx(10, PAZ, ""), "mx_host_untested/other_server");
+	assert_string_equal(diagnosis->host, cluster.world.mx[1].host);
 }
 
 static void does_not_suggest_mx_that_breaks_dane_or_mta_sts(void **state)

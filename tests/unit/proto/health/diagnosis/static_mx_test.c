@@ -113,6 +113,19 @@ static void a_bouncing_relay_is_not_ok_once_its_link_is_down(void **state)
 	expect("ok");
 }
 
+static void another_members_static_mx_beside_ours_is_untested(void **state)
+{
+	(void)state;
+	cluster.world.mx[0] = static_mx("luz.test");
+	snprintf(cluster.world.mx[1].host, sizeof cluster.world.mx[1].host, "%s.other.test",
+	        key16_text(cluster.nodes[PAZ].person.key).text);
+	cluster_wait(600);
+	expect("mx_host_untested/other_server");
+	cluster.world.mx[1].preference++;
+	cluster_wait(600);
+	expect("ok");
+}
+
 static void mail_arrives_without_a_pool(void **state)
 {
 	struct route_view *routes;
@@ -498,7 +511,7 @@ static void forgets_removed_pool(void **state)
 #define STATIC_TEST(test) cmocka_unit_test_setup_teardown(test, setup_without_pool, cluster_teardown)
 
 UNIT_MAIN(STATIC_TEST(a_bouncing_relay_is_not_ok_once_its_link_is_down),
-
+        STATIC_TEST(another_members_static_mx_beside_ours_is_untested),
         STATIC_TEST(accepts_mx_host_that_resolves_only_to_our_relays),
         STATIC_TEST(recent_external_mail_verifies_sole_relay),
         STATIC_TEST(ignores_mail_that_predates_probe_failures),
