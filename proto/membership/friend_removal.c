@@ -118,6 +118,11 @@ static void record_friendship(struct friend_removals *removals, struct context *
 		set_flag(removals, ctx, removal, &removal->was_removed);
 }
 
+static bool has_ended(const struct friend_removal *removal)
+{
+	return removal->has_refused_us || removal->has_sent_farewell;
+}
+
 /* Returns true if the peer ended the friendship. A friend we removed and re-added is just a new request. */
 static bool has_left(const struct friend_removal *removal)
 {
@@ -142,8 +147,7 @@ static void update_member_flags(const struct friend_removals *removals, struct m
 	for (unsigned i = 0; i < members->count; i++) {
 		struct member *member = members->list[i];
 		const struct friend_removal *removal = find(removals, member->key);
-		bool is_friendship_over =
-		        removal != NULL && (removal->has_refused_us || removal->has_sent_farewell);
+		bool is_friendship_over = removal != NULL && has_ended(removal);
 		bool is_gone = removal != NULL && has_left(removal);
 		bool is_omitted = removal != NULL && is_unlisted(members, member, removal);
 
@@ -168,7 +172,7 @@ void friend_removals_run(struct friend_removals *removals, struct context *ctx, 
 		removal->refs = find_removal_refs(data, removal->key);
 		if (is_or_was_friend(ctx, removal->key))
 			record_friendship(removals, ctx, removal, members);
-		else
+		else if (!has_ended(removal)) /* or a stale card could revive the friendship later */
 			forget(removals, ctx, removal);
 	}
 	if (removals->count > 0 || removals->marked_generation != removals->generation)

@@ -20,7 +20,10 @@
 
 #define PERSIST_FRIEND_REMOVAL "parting "
 
-/* State of a former friend, or of a friend that refuses our sessions. Deleted once a session succeeds. */
+/*
+ * State of a former friend, or of a friend that refuses our sessions. Deleted once a session succeeds. After
+ * a refusal or our FAREWELL, it outlives the line in `friends`, in case the operator adds that key again.
+ */
 struct friend_removal {
 	uint8_t key[KEY_SIZE];
 	bool has_refused_us;         /* the peer refused a session because we are not its friend */

@@ -211,6 +211,49 @@ static void removed_friend_can_be_added_again(void **state)
 	assert_only_queued_mail_passes();
 }
 
+/* Does what `meshctl block`, `unblock` and `friend add` do to eva's files, while luz is offline. */
+static void block_luz_and_add_her_again(void)
+{
+	struct settings *settings = &cluster.nodes[EVA].settings;
+	struct blocked blocked = {.is_released = false};
+
+	cluster.nodes[LUZ].is_offline = true;
+	memcpy(blocked.key, key_of(LUZ), KEY_SIZE);
+	settings->blocked = &blocked;
+	settings->blocked_count = 1;
+	settings->friend_count = 0;
+	cluster_configure(EVA);
+	cluster_wait(60);
+	cluster_reboot(EVA);
+	cluster_wait(60);
+	settings->blocked = NULL;
+	settings->blocked_count = 0;
+	add_again(EVA, LUZ);
+	cluster_run(60);
+}
+
+static void stale_card_does_not_revive_a_friendship(void **state)
+{
+	(void)state;
+	remove_friend(LUZ, EVA);
+	cluster_wait(60);
+	block_luz_and_add_her_again();
+	assert_int_equal(route_at(EVA), ROUTE_EXPIRED);
+
+	cluster.nodes[LUZ].is_offline = false;
+	add_again(LUZ, EVA);
+	cluster_run(300);
+	assert_int_equal(route_at(EVA), ROUTE_ACTIVE);
+	assert_null(cluster_warning(EVA, FINDING_FRIEND_REMOVED_US));
+}
+
+static void unblocked_friend_that_never_refused_us_is_served_while_offline(void **state)
+{
+	(void)state;
+	block_luz_and_add_her_again();
+	assert_int_equal(route_at(EVA), ROUTE_ACTIVE);
+}
+
 static void undeliverable_mail_follows_mx_only_on_request(void **state)
 {
 	(void)state;
@@ -281,7 +324,8 @@ UNIT_MAIN(CLUSTER_TEST(knows_which_friends_are_in_a_static_mx),
         PAIR_TEST(the_link_stays_until_the_queue_is_empty), PAIR_TEST(removal_by_home_only),
         PAIR_TEST(removal_by_relay_only), PAIR_TEST(relay_keeps_link_until_farewell_arrives),
         PAIR_TEST(waits_16_days_for_silent_peer), PAIR_TEST(friend_that_never_relayed_is_removed_immediately),
-        PAIR_TEST(removed_friend_can_be_added_again),
+        PAIR_TEST(removed_friend_can_be_added_again), PAIR_TEST(stale_card_does_not_revive_a_friendship),
+        PAIR_TEST(unblocked_friend_that_never_refused_us_is_served_while_offline),
         PAIR_TEST(undeliverable_mail_follows_mx_only_on_request),
         STOPPED_CLUSTER_TEST(detects_lost_path_when_sole_link_removes_publisher),
         STOPPED_CLUSTER_TEST(detects_lost_path_when_publisher_removes_sole_link))
