@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Tests the package, the image, the documented setup commands and the upgrade from 2.4.
+# Tests the package, the image, the documented setup commands and the upgrade from 2.4, and runs the simulator
+# at full length.
 name: nightly
 
 on:
@@ -33,3 +34,14 @@ jobs:
         with:
           name: logs
           path: build/platforms/*.log
+
+  simulator:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: dev/install-packages --build
+      # The default seeds change only with the code, so take new ones from the date.
+      - run: dev/simulate --seeds 200 --first-seed "$(date -u +%Y%m%d)000"
