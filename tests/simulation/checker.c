@@ -437,6 +437,10 @@ static void check_departed_relay(
 	enum excuse excuse =
 	        first_excuse(excuse_publisher(world, view->publisher), excuse_no_gossip(world, view, leaver));
 
+	/* A Byzantine relay may give any address as its own, and probes get only 4xx there until the undo. */
+	if (internet_host(world, &leaver->public)->is_in_byzantine_card &&
+	        count_byzantine_friends(world, view->domain->home) > 0)
+		excuse = first_excuse(excuse, EXCUSE_BYZANTINE_RELAY);
 	if (rule_applies(world, RULE_DEPARTED_WITHDRAWN, excuse) &&
 	        address_set_contains(&view->addresses, &leaver->public))
 		violation(world, RULE_DEPARTED_WITHDRAWN,
