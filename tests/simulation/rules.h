@@ -142,7 +142,7 @@ void rule_counts_add(struct rule_counts *sum, const struct rule_counts *part);
 void rule_counts_print(const struct rule_counts *rule_counts);
 
 /*
- * Prints any rules that were never checked and returns false if there are some. RULE_EXPIRY_REPORTED is
- * required only if `expects_expiry`, since mail expires only with --short-queue.
+ * Prints any rules that were never checked and returns false if there are some. Only a plan has to check the
+ * rules that need --short-queue or --dead-relay.
  */
-bool rule_counts_are_complete(const struct rule_counts *rule_counts, bool expects_expiry);
+bool rule_counts_are_complete(const struct rule_counts *rule_counts, bool is_plan);
