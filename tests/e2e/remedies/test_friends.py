@@ -21,7 +21,7 @@ def codes_at(community, name):
 def test_one_sided_key_exchange_is_logged(community):
     eva = community.join("eva", 22, "--public-address 203.0.113.22 --relay no --publish no")
     community.run("eva", f"meshctl friend add --allow '{community.key_line('ana')}'")
-    assert eva.vpn in community.wait_for_output("ana", "meshctl log", "not-a-friend")
+    community.wait_for_output("ana", "meshctl log", f"address={eva.vpn} cause=not-a-friend")
     community.run("ana", f"meshctl friend add '{community.key_line('eva')}'")
 
 
