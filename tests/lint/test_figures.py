@@ -13,15 +13,19 @@ def test_no_figure_was_edited_by_hand():
     assert not stale, "run: python3 -m tests.tools.bench.page"
 
 
-def test_readmes_give_the_time_to_the_mailbox_and_its_cost():
+def test_readmes_give_the_time_to_the_mailbox_and_its_costs():
     sides = dict.fromkeys(plot.PEERS, 500) | {plot.OURS: 87.5, plot.REUSING: 148}
+    waits = dict.fromkeys(plot.PEERS, 600) | {plot.OURS: 120, plot.REUSING: 7.06}
     figures = [
         Figure("Time", 87.5, "ms", key="delivered", sides=sides),
+        Figure("Wait", 120, "ms", key="accepted", sides=waits),
         Figure("CPU", 1.24, RATIO, key="cpu_starttls_reuse", sides=sides),
     ]
     texts = page.documents({"relay": page.Result(figures, [], "Measured today.")})
     assert all(text in texts[SOURCE / "README.md"] for text in ("87.5 ms", "148 ms", "1.24 times"))
     assert all(text in texts[SOURCE / "README.es.md"] for text in ("87,5 ms", "148 ms", "1,24 veces"))
+    assert "120 ms, compared with 7.06 ms" in texts[SOURCE / "README.md"]
+    assert "120 ms, frente a 7,06 ms" in texts[SOURCE / "README.es.md"]
 
 
 def test_users_see_each_relays_figure_and_only_developers_see_the_target():

@@ -21,14 +21,18 @@ SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "
 _SUMMARIES = {
     "README.md": (
         "With a 50 ms round trip from the relay, a message reaches the mailbox in {ours} ms, compared with "
-        "{reusing} ms through Postfix with TLS reuse, but takes {cost} times the CPU time "
+        "{reusing} ms through Postfix with TLS reuse, but takes {cost} times the CPU time. "
+        "The sender also waits longer for the verdict, which comes from your server: {our_wait} ms, "
+        "compared with {reusing_wait} ms when Postfix just queues the message "
         "([details](doc/reference/performance.md)).",
         ",.",
     ),
     "README.es.md": (
         "Con 50 ms de ida y vuelta desde el relay, un mensaje llega al buzón "
         "en {ours} ms, frente a {reusing} ms con un relay Postfix que reutiliza las conexiones TLS, "
-        "a cambio de {cost} veces su tiempo de CPU ([detalles](doc/reference/performance.md), en inglés).",
+        "a cambio de {cost} veces su tiempo de CPU. Además, el remitente espera más la respuesta, "
+        "porque viene de tu servidor: {our_wait} ms, frente a {reusing_wait} ms cuando Postfix se limita a "
+        "poner el mensaje en cola ([detalles](doc/reference/performance.md), en inglés).",
         ".,",
     ),
 }
@@ -131,8 +135,15 @@ def documents(results):
     texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
     texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
 
-    if (cpu := by_key.get("cpu_starttls_reuse")) and (time := by_key.get("delivered")):
-        quoted = {"ours": time.sides[plot.OURS], "reusing": time.sides[plot.REUSING], "cost": cpu.value}
+    cpu, time, wait = map(by_key.get, ("cpu_starttls_reuse", "delivered", "accepted"))
+    if cpu and time and wait:
+        quoted = {
+            "ours": time.sides[plot.OURS],
+            "reusing": time.sides[plot.REUSING],
+            "cost": cpu.value,
+            "our_wait": wait.sides[plot.OURS],
+            "reusing_wait": wait.sides[plot.REUSING],
+        }
         for name, (summary, separators) in _SUMMARIES.items():
             local = str.maketrans(",.", separators)
             values = {key: number(value).translate(local) for key, value in quoted.items()}
