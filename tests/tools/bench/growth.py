@@ -8,6 +8,7 @@ measures the CPU cost of jobs.
 
 import itertools
 import json
+import re
 import shutil
 import statistics
 import time
@@ -24,7 +25,7 @@ from tests.tools.bench.usage import private_mib
 
 SIZES = (10, 100, 1000)
 XFR_PORT, HOUR_SECONDS = 42, 3600
-SIGNING, TRANSFER = "Time to sign an urgent change, ms", "Zone transfer to NSD, ms"
+SIGNING = "Time to sign an urgent change, ms"
 
 
 def idle_costs(build, size):
@@ -60,6 +61,11 @@ class Publisher:
         transfer = self.ana.sh(f"dig +noall +answer @127.0.0.1 -p {XFR_PORT} {POOL} AXFR", check=False)
         return len(transfer.splitlines())
 
+    def transfer_bytes(self):
+        """Returns the size of the DNS messages in an AXFR, which is what NSD requests after each change."""
+        summary = self.ana.sh(f"dig +noall +stats @127.0.0.1 -p {XFR_PORT} {POOL} AXFR")
+        return int(re.search(r"XFR size: .* bytes (\d+)", summary)[1])
+
     def load(self, size):
         state_db = f"{sandbox.SCRATCH}/state-{size}.db"
         friends = sandbox.run(self.build.path("tests/dns/large-community"), state_db, str(size)).stdout
@@ -70,24 +76,24 @@ class Publisher:
         sandbox.wait_until("the zone has all members", lambda: self.count_records() > 2 * size)
 
     def time_a_change(self):
-        """Returns the ms until meshd has signed a new zone, and from then until NSD serves it."""
+        """Returns the ms until meshd has signed a new zone. Fails unless NSD then serves it."""
         time.sleep(1.5)  # meshd and NSD each process at most one change per second
         before, change = self.serial(), next(self.changes)
         self.community.configure("ana", "name", f"ana{change}")
         self.community.configure("ana", "drain", "no" if change % 2 else "yes")  # which makes it urgent
         self.ana.sh(f"systemctl reload {MESHD}")
         signed = seconds_until(lambda: self.serial() != before, 30, interval=0.005)
-        served = seconds_until(lambda: self.serial(self.ana.public, 53) > before, 30, interval=0.005)
-        return 1000 * signed, 1000 * served
+        sandbox.wait_until("NSD serves the zone", lambda: self.serial(self.ana.public, 53) > before, 30)
+        return 1000 * signed
 
     def costs(self, size):
         self.load(size)
-        signed_ms, served_ms = map(statistics.median, zip(*(self.time_a_change() for _ in range(3))))
+        signed_ms = statistics.median(self.time_a_change() for _ in range(3))
         return {
             "meshd memory, MiB": private_mib(int(self.ana.read(f"/run/{MESHD}.pid"))),
             "Records in the zone": self.count_records(),
             SIGNING: signed_ms,
-            TRANSFER: served_ms,
+            "Zone transfer, kB": self.transfer_bytes() / 1000,
         }
 
 
@@ -97,5 +103,5 @@ def run(options):
     costs = [{**publisher.costs(size), **idle_costs(options.build, size)} for size in SIZES]
     for name in costs[0]:
         values = [cost[name] for cost in costs]
-        note, is_timed = " / ".join(map(number, values)), name in (SIGNING, TRANSFER)
+        note, is_timed = " / ".join(map(number, values)), name == SIGNING
         yield Figure(name, values[2] / values[1], RATIO, at_most=10, note=note, is_timed=is_timed)

@@ -43,7 +43,7 @@ class Result(NamedTuple):
 
     figures: list
     failed: list  # names of the rows that did not finish
-    machine: str  # a sentence giving the date, version and hardware
+    machine: str  # the date, version and hardware, and any caveat that applies only to this run
 
 
 def save(results, path=RECORD):
