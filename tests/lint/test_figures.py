@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks the documentation against the recorded benchmark results, and when dev/bench fails."""
+"""Checks the documentation against the recorded benchmark results, and when dev/bench measures or fails."""
 
 import math
 
+import dns.message
+import pytest
+
 from tests.support.build import SOURCE
-from tests.tools.bench import page, plot, report
+from tests.tools.bench import page, plot, quick_start, report
 from tests.tools.bench.report import RATIO, Figure
 
 
@@ -84,3 +87,35 @@ def test_only_errors_and_clear_regressions_fail_the_benchmark():
     assert problems(ratio._replace(varies_by_machine=True), 1.9) == []
     assert problems(latency, math.inf) == ["error: latency: never"]
     assert problems(kills, 2) == ["error: OOM kills: 2 processes"]
+
+
+class FakeCapture:
+    """Shows an MX query over TCP at each of the given minutes. `clock` lists the seconds slept so far."""
+
+    def __init__(self, clock, minutes):
+        self._clock, self._minutes = clock, list(minutes)
+
+    def read(self):
+        ip, tcp = b"\x45" + bytes(8) + b"\6" + bytes(10), b"\0\0\0\x35" + bytes(8) + b"\x50" + bytes(7)
+        query = dns.message.make_query("luz.example", "MX").to_wire()
+        due = [minute for minute in self._minutes if 60 * minute <= sum(self._clock)]
+        del self._minutes[: len(due)]
+        return [ip + tcp + len(query).to_bytes(2, "big") + query] * len(due), []
+
+
+def test_quick_start_waits_until_every_member_has_slowed_its_mx_lookups():
+    def settle(*schedules):
+        clock = []
+        return quick_start.wait_for_slow_mx_lookups(
+            [FakeCapture(clock, each) for each in schedules], clock.append
+        )
+
+    home, vps = [*range(1, 60, 2), 69, 79], range(1, 60, 2)
+    assert settle(home, vps) == 64
+    assert (
+        settle(home, range(1, 68, 2)) == 72
+    )  # the VPS reconnected, and the home's next lookup is no obstacle
+    with pytest.raises(AssertionError, match="still frequent"):
+        settle(home, range(1, 200, 2))
+    with pytest.raises(AssertionError, match="not recognized"):
+        settle(home, [])

@@ -91,7 +91,7 @@ def measure(name, options):
     began, figures, failed = time.monotonic(), [], []
     patience_seconds = SILENCE_SECONDS
     if name == ON_REQUEST:
-        patience_seconds += SILENCE_SECONDS + 60 * (quick_start.SETTLING_MINUTES + options.minutes)
+        patience_seconds += SILENCE_SECONDS + 60 * (quick_start.SETTLING_MINUTES_MAX + options.minutes)
     print(f"{name}:", flush=True)
     process.start()
     writer.close()

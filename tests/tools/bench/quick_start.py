@@ -23,7 +23,9 @@ from tests.tools.bench.idle import DAY, DNS_PORT, HOUR, MINUTE, Capture, count_q
 from tests.tools.bench.report import Figure, profile
 from tests.tools.bench.usage import private_mib
 
-SETTLING_MINUTES, QUICK_MINUTES = 20, 1  # --quick is too short to reach steady state
+QUICK_MINUTES = 1  # too short to reach steady state
+MX_PAUSE_MINUTES = 4  # twice FAST_INTERVAL_MS in proto/relay/mx_monitor.c
+SETTLING_MINUTES_MAX = 88  # FAST_PERIOD_MS is an hour
 VPNS = {"tinc": "tinc", "wireguard": "WireGuard"}  # by the value of --vpn
 PROCESSES_MAX = {"Home": 1000, "VPS": 1800}  # per hour
 EXTRA_PROCESSES = {"tinc": 0, "wireguard": 400}
@@ -215,6 +217,22 @@ def pair_figures(vpn, home, vps):
     yield Figure(name, len(events), "lines", note="; ".join(events[:3]))
 
 
+def wait_for_slow_mx_lookups(captures, sleep=time.sleep):
+    """Waits until each captured member has paused between MX lookups. Returns the minutes that this took.
+
+    These lookups are the last checks to slow down. They run every two minutes for an hour after `meshctl
+    check` or a new MX record (SPEC 8.4). They are also an idle member's only MX queries over TCP.
+    """
+    busy = captures
+    for minutes in range(MX_PAUSE_MINUTES, SETTLING_MINUTES_MAX + 1, MX_PAUSE_MINUTES):
+        sleep(MX_PAUSE_MINUTES * MINUTE)
+        busy = [capture for capture in busy if count_queries(capture.read()[0])["MX over TCP"]]
+        assert minutes > MX_PAUSE_MINUTES or busy == captures, "a member's MX lookups were not recognized"
+        if not busy:
+            return minutes
+    raise AssertionError(f"MX lookups are still frequent after {SETTLING_MINUTES_MAX} minutes")
+
+
 def measure(world, options):
     stock, pairs = Host(world, "stock", 40), {}
     for number, vpn in enumerate(VPNS, 1):
@@ -227,17 +245,21 @@ def measure(world, options):
     for host in world.members.values():
         host.start_accounting()
 
-    settling, counted = (QUICK_MINUTES,) * 2 if options.quick else (SETTLING_MINUTES, options.minutes)
-    print(f"Settling for {settling} minutes, then measuring for {counted}.", flush=True)
-    time.sleep(settling * MINUTE)
+    if options.quick:
+        settled = counted = QUICK_MINUTES
+        time.sleep(settled * MINUTE)
+    else:
+        print(f"Settling for just over an hour, then measuring for {options.minutes} minutes.", flush=True)
+        members = [host for pair in pairs.values() for host in pair]
+        settled = wait_for_slow_mx_lookups([Capture(host, host.uplink) for host in members])
+        counted = options.minutes
     observers = {host: Observer(host) for host in world.members.values()}
     time.sleep(counted * MINUTE)
     for observer in observers.values():
         observer.stop()
 
-    yield Figure(
-        "Time measured", counted, "minutes", note=f"load average on the host: {os.getloadavg()[2]:.1f}"
-    )
+    note = f"after settling for {settled} minutes; load average on the host: {os.getloadavg()[2]:.1f}"
+    yield Figure("Time measured", counted, "minutes", note=note)
     yield from figures("Stock Postfix", observers[stock])
     for vpn, (home, vps) in pairs.items():
         yield from pair_figures(vpn, observers[home], observers[vps])
