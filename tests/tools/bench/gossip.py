@@ -8,6 +8,7 @@ timing includes starting a program.
 
 import contextlib
 import itertools
+import json
 import os
 import random
 import secrets
@@ -24,7 +25,8 @@ from typing import NamedTuple
 import msgpack
 
 from tests.support import sandbox
-from tests.tools.bench import report
+from tests.support.world import POOL, RESOLVER
+from tests.tools.bench import name_servers, report
 from tests.tools.bench.report import Figure
 from tests.tools.bench.usage import cpu_seconds, own_cpu_seconds, private_mib
 
@@ -38,7 +40,6 @@ CHANGES = 9
 SPREAD_TIMEOUT_SECONDS = 20
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
 ETH_P_IP, ETHERNET_HEADER_BYTES = 0x0800, 14
-TYPE_A, TYPE_NS = b"\0\1", b"\0\2"
 
 
 class Costs(NamedTuple):
@@ -86,27 +87,6 @@ def serve_smtp():
         while True:
             with server.accept()[0] as client:
                 client.sendall(b"220 mail.example\r\n")
-
-
-def dns_reply(query):
-    """Answers as the server of the parent zone, which does not delegate the pool yet."""
-    name, rest = query[12:].split(b"\0", 1)
-    qtype, data = rest[:2], b""
-    if qtype == TYPE_NS and name == b"\5libre\4test":
-        data = b"\2ns\xc0\x0c"
-    elif qtype == TYPE_A:
-        data = socket.inet_aton(address(0))
-    header = query[:2] + struct.pack("!5H", 0x8580, 1, 1 if data else 0, 0, 0)
-    answer = b"\xc0\x0c" + qtype + struct.pack("!HIH", 1, 60, len(data)) + data if data else b""
-    return header + name + b"\0" + rest[:4] + answer
-
-
-def serve_dns():
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
-        server.bind((address(0), 53))
-        while True:
-            query, client = server.recvfrom(512)
-            server.sendto(dns_reply(query), client)
 
 
 def spread_ms(capture, count, sizes, change):
@@ -178,11 +158,19 @@ def init_member(build, prefix, number, environment):
     for directory in ("run/meshd", "run/meshd-ingress", "var/lib/meshd", "var/lib/meshd-ingress"):
         (prefix / directory / "bench").mkdir(parents=True)
     command = [build.meshctl, "--prefix", prefix, "--net", "bench", "init", "--yes"]
-    command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", "mx.libre.test"]
+    command += ["--name", f"m{number}", "--vpn-address", address(number), "--pool", POOL]
     command += ["--relay", "no", "--publish", "no", "--mta", "other"]
     output = subprocess.run(command, env=environment, check=True, text=True, stdout=subprocess.PIPE).stdout
-    append(prefix / "etc/meshd/bench/meshd.conf", f"resolvers {address(0)}\n")
+    settings = f"resolvers {RESOLVER}\ntest_networks {name_servers.NETWORK}\n"
+    append(prefix / "etc/meshd/bench/meshd.conf", settings)
     return " ".join(output.partition("correomesh1 ")[2].split()[:4])
+
+
+def assert_healthy(build, prefix, environment):
+    """A member whose lookups fail would retry them, and so would not be idle."""
+    command = [build.meshctl, "--prefix", prefix, "--net", "bench", "status", "--json"]
+    status = json.loads(sandbox.run(*command, env=environment, check=False).stdout)
+    assert status["name_server_count"] == 1 and not status["cause"] and not status["warnings"], status
 
 
 def friendships(count):
@@ -197,7 +185,7 @@ def friendships(count):
 
 def measure_meshd(build, count, capture, directory, idle_seconds):
     threading.Thread(target=serve_smtp, daemon=True).start()
-    threading.Thread(target=serve_dns, daemon=True).start()
+    name_servers.start()
     environment = {"MESHD_SHARE": str(build.share), "PATH": "/usr/bin:/bin"}
     prefixes = [directory / str(number) for number in range(count)]
     lines = [init_member(build, prefix, number, environment) for number, prefix in enumerate(prefixes)]
@@ -218,7 +206,10 @@ def measure_meshd(build, count, capture, directory, idle_seconds):
     with running(commands(build.ingress), environment), running(commands(build.meshd), environment) as pids:
         sockets = [prefix / "run/meshd/bench/control.sock" for prefix in prefixes]
         sandbox.wait_until("all have started", lambda: all(path.exists() for path in sockets))
-        return measure(capture, pids, range(1500, 3000), change, idle_seconds)
+        costs = measure(capture, pids, range(1500, 3000), change, idle_seconds)
+        for prefix in prefixes[1:]:  # the first member's domains exist only to change its card
+            assert_healthy(build, prefix, environment)
+        return costs
 
 
 def serf_command(number):
