@@ -144,6 +144,7 @@ int main(int argc, char **argv)
 	run_for(WARM_UP_S);
 	INVARIANT(
 	        measured.core->members.ranked_count == member_count + 2 && measured.core->zone.built_ms != 0);
+	INVARIANT(measured.core->delegation.count == 1);
 
 	measured.cpu_ms = 0;
 	measured.jobs = 0;

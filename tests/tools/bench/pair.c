@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
 #define INCOMING_BIT 0x80000000u
@@ -91,6 +92,19 @@ void node_install_card(struct node *node, const struct node *author, const struc
 	free(document);
 }
 
+/* Reports a working name server for the pool. An empty result would count as a failed lookup. */
+static void answer_delegation(const struct delegation_query *query, struct delegation_result *result)
+{
+	struct pool_answer *pool = array_add(&result->pools, &result->count, sizeof *pool);
+	struct name_server_answer *server = array_add(&pool->servers, &pool->server_count, sizeof *server);
+
+	memcpy(pool->pool, query->pool, sizeof pool->pool);
+	pool->status = POOL_DELEGATED;
+	*server = (struct name_server_answer){.name = "ns.libre.test",
+	        .address = {ADDRESS_V4_BYTES, {93, 184, 0, 1}},
+	        .is_authoritative = true};
+}
+
 static void answer_job(struct node *node, const struct effect *effect)
 {
 	struct job_result result = {.type = effect->request->type, .id = effect->id};
@@ -101,6 +115,10 @@ static void answer_job(struct node *node, const struct effect *effect)
 		result.home_probe.status = HOME_GOOD;
 	else if (result.type == JOB_RELAY_PROBE)
 		result.relay_probe.status = RELAY_PROBE_CONFIRMED;
+	else if (result.type == JOB_DELEGATION)
+		answer_delegation(&effect->request->delegation.pools[0], &result.delegation);
+	else if (result.type == JOB_POOL_DNSSEC)
+		result.pool_dnssec.status = DS_PARENT_UNSIGNED;
 	if (pair_on_job != NULL)
 		pair_on_job(effect->request, &result);
 	node->jobs++;
