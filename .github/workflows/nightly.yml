@@ -41,7 +41,7 @@ jobs:
     container:
       image: debian:bookworm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: dev/install-packages --build
       # The default seeds change only with the code, so take new ones from the date.
       - run: dev/simulate --seeds 200 --first-seed "$(date -u +%Y%m%d)000"
