@@ -243,10 +243,13 @@ def test_symlink_does_not_expose_roots_tables(rosa):
     tables = [name for name in table_files(rosa) if name.endswith(".lmdb")]
     rosa.write("/etc/postfix/secret", "x@luz.test 550 root's secret\n", 0o600)
     rosa.sh("postmap lmdb:/etc/postfix/secret")
-    for name in tables:  # keep the other files, or the relay would rebuild every table at startup
+    for name in tables:  # keep the other files, or a failed rebuild would stop relay-config
         as_meshd(rosa, f"ln -sf /etc/postfix/secret.lmdb {VAR}/tables/{name}")
+    as_meshd(rosa, f"mkdir {VAR}/tables/.table.new")  # keeps the restart from replacing the links
+    last_change = rosa.sh("stat -c %z /etc/postfix/secret.lmdb")
     rosa.sh(f"systemctl restart {RELAY}")
     assert smtp.rcpt("x@luz.test", to=ADDRESS, machine=rosa).startswith("451")
+    assert rosa.sh("stat -c %z /etc/postfix/secret.lmdb") == last_change
     rosa.sh(f"systemctl stop {RELAY}; sed -i 's/^relay .*/relay no/' {ETC}/meshd.conf")
     rosa.sh("meshctl undo", check=False)
 

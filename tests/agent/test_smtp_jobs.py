@@ -462,6 +462,16 @@ def test_local_relay_probe_reports_up_deferring_or_down(job, pin, configure):
         assert result["default_key"] == [pin]
     with serving(scripted({"MAIL": "452 4.3.1 Full"}), "0.0.0.0"):
         assert list(job("mta-probe").values())[:3] == [False, True, "452 4.3.1 Full"]
+    for command, reply, verdict in (
+        ("RCPT", "450 4.3.2 Try again later", [True, False]),
+        ("RCPT", "550 5.1.1 User unknown", [True, False]),
+        ("RCPT", "451 4.3.0 Temporary lookup failure", [False, True]),
+        ("RCPT", "not SMTP", [False, False]),
+        ("MAIL", "451 4.7.1 Service unavailable", [False, True]),  # the milter is down
+        ("MAIL", "421 4.7.0 Too many connections", [True, False]),
+    ):
+        with serving(scripted({command: reply}), "0.0.0.0"):
+            assert list(job("mta-probe").values())[:2] == verdict, reply
     assert job("mta-probe")["reason"] == {"failure": "connection-refused", "subject": f"{LOCAL}:25"}
 
 

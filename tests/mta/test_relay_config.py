@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`meshctl relay-config` when one of its child processes dies, or Postfix is upgraded."""
+"""`meshctl relay-config` when a child process dies or Postfix is upgraded, and the relay's own probe."""
 
 import os
 from pathlib import Path
@@ -63,3 +63,12 @@ class TestRelayConfig:
         assert relay_config({"PATH": f"{upgraded}:{os.environ['PATH']}"}).returncode == 0
         wait_until("the relay reloads", lambda: read(relay.log).count("reload -- ") > reloads)
         wait_until("the old queue manager has exited", lambda: not old & queue_managers())
+
+    def test_meshds_probe_passes_and_writes_nothing(self, relay):
+        def files():
+            return run("find", servers.RELAY_QUEUE, servers.VAR, "-type", "f,d", "-printf", "%p %C@\n").stdout
+
+        relay.job("mta-probe")  # starts Postfix's daemons
+        before = files()
+        assert relay.job("mta-probe")["is_up"]
+        assert files() == before and "to=<mesh-probe+" in read(relay.log)

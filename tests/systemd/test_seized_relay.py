@@ -112,16 +112,18 @@ def test_a_setting_keeps_the_log_on_disk(community):
 
 
 def summary(ana):
-    """Runs the monitoring guide's pflogsumm command. Returns its totals of deliveries and discards."""
+    """Runs the monitoring guide's pflogsumm command. Returns the totals for `names`."""
     (command,) = re.findall(r"^    journalctl (?:.*\|\n)+.*pflogsumm.*", GUIDE, re.M)
     report = ana.sh(command)
-    return [int(re.search(rf"^ *(\d+) +{name}\b", report, re.M)[1]) for name in ("delivered", "discarded")]
+    names = "delivered", "discarded", "rejected"
+    return [int(re.search(rf"^ *(\d+) +{name}\b", report, re.M)[1]) for name in names]
 
 
 def test_pflogsumm_counts_each_live_and_queued_delivery(community):
     ana, luz = community["ana"], community["luz"]
     log = "journalctl --namespace=meshd-relay -o cat"
-    delivered, _ = summary(ana)
+    delivered, _, rejected = summary(ana)
+    ana.sh("meshctl check", check=False)  # the relay rejects our probe
     canary, vpn_address = "mesh-canary+queue@luz.example", community.member("luz", "ana")["vpn_address"]
     smtp.send(canary, sender="", to=vpn_address, machine=luz)
     community.wait_for_output("ana", f"{log} | grep '/smtp.* to=<{canary}>'", "status=sent")
@@ -135,4 +137,4 @@ def test_pflogsumm_counts_each_live_and_queued_delivery(community):
     luz.sh(f"systemctl start {INGRESS}")
     flush = f"postqueue -c {RELAY_CONFIG} -f; {log} | grep '/smtp.* to=<{RECIPIENT}>'"
     community.wait_for_output("ana", flush, "status=sent")
-    assert summary(ana) == [delivered + 3, 0]
+    assert summary(ana) == [delivered + 3, 0, rejected]

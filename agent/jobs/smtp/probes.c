@@ -10,6 +10,7 @@
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "agent/jobs/job.h"
 #include "agent/jobs/smtp/canary_message.h"
@@ -27,6 +28,8 @@ enum {
 	LOCAL_GREETING_TIMEOUT_MS = 8000,
 	REPLY_SERVICE_READY = 220,
 	REPLY_SERVICE_UNAVAILABLE = 421,
+	REPLY_NO_ROUTE = 450,
+	REPLY_LOCAL_ERROR = 451,
 };
 
 /* --- A relay, from outside (SPEC 11) --- */
@@ -276,16 +279,20 @@ static void probe_local_mta(const struct worker *worker, struct mta_probe_result
 	        smtp_open(&session, vpn, &(struct endpoint){*vpn, SMTP_PORT}, LOCAL_GREETING_TIMEOUT_MS);
 
 	/*
-	 * Continue to MAIL, because an MTA with a full disk still greets normally. Only system errors count
-	 * as failures; other rejections may be specific to our VPN address.
+	 * Continue to RCPT, because an MTA with a full disk or a damaged table still greets normally. The
+	 * recipient varies, since smtpd(8) caches its lookups. A single label is never an unclaimed domain.
 	 */
 	if (status == SMTP_OK) {
 		fetch_default_key(&session, worker->helo_name.text, &found->default_key);
-		if (smtp_hello(&session, worker->helo_name.text) == SMTP_OK)
-			smtp_command(&session, "MAIL FROM:<>");
+		if (smtp_hello(&session, worker->helo_name.text) == SMTP_OK &&
+		        smtp_command(&session, "MAIL FROM:<>") == SMTP_OK)
+			status = smtp_command(&session, "RCPT TO:<mesh-probe+%d@invalid>", (int)getpid());
 	}
 	smtp_close(&session);
-	found->is_deferring = smtp_reply_is_system_error(&session.reply);
+	/* A healthy relay replies 450 4.3.2: no route. Other rejections may be specific to our address. */
+	found->is_deferring =
+	        session.reply.code == REPLY_LOCAL_ERROR ||
+	        (session.reply.code != REPLY_NO_ROUTE && smtp_reply_is_system_error(&session.reply));
 	found->is_up = status != SMTP_FAILED && !found->is_deferring;
 	if (found->is_deferring)
 		found->reason = smtp_reply_reason(&session.reply);

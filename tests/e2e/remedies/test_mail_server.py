@@ -250,6 +250,18 @@ def test_relay_disk_full(community):
     assert community.query("rosa", "check")["state"] != "failing"
 
 
+@pytest.mark.remedy("relay_mta_down/defers")
+@pytest.mark.parametrize("table", ["relay_domains", "transport"])
+def test_relay_table_is_damaged(community, table):
+    rosa = community["rosa"]
+    rosa.sh(f"dd if=/dev/zero of=/var/lib/meshd/{NET}/tables/{table}.lmdb bs=4096 count=2 conv=notrunc")
+    assert smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("451")
+    finding = check(community, "rosa", CRITICAL, "relay_mta_down/defers")
+    community.run("rosa", fix_commands(finding["remedy"])[0])
+    assert smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("250")
+    assert community.query("rosa", "check")["state"] != "failing"
+
+
 @pytest.fixture(scope="module")
 def teo(community):
     """A relay in front of a local Postfix that hosts two domains, only one of them added to meshd."""
