@@ -14,6 +14,7 @@ import pytest
 from tests.e2e.intruder import vpn_address
 from tests.support.community import UNITS, Community
 from tests.support.control import ControlSocket
+from tests.support.router import Router
 from tests.support.sandbox import wait_until
 from tests.support.vpn_monitor import count_script_runs
 from tests.support.world import NET, add_address, pings
@@ -174,11 +175,12 @@ class TestTinc(Scenario):
     list_endpoints = f"cat {directory}/hosts/*"
 
 
-@pytest.mark.sandbox(seconds=40)
+@pytest.mark.sandbox(seconds=70)
 @pytest.mark.ordered
 class TestWireGuard(Scenario):
     kind, unit, directory = "wireguard", f"wg-quick@{NET}", f"/etc/wireguard/{NET}.d"
     list_endpoints = f"wg show {NET} endpoints"
+    show_port = f"wg show {NET} listen-port"
     show_source = f"cat /run/meshd-vpn/{NET}/seen/*"
 
     def test_runs_every_round_while_a_friend_is_disconnected(self, monitor, report_ana):
@@ -199,3 +201,37 @@ class TestWireGuard(Scenario):
         assert [monitor.step(traffic=False) for _ in range(3)] == [0, 0, 1]
         assert luz.sh(self.show_source) == "\n"
         assert monitor.step(3, traffic=False) == 3
+
+    def test_a_member_with_a_public_address_keeps_its_port(self, community, luz, stopped_monitor):
+        """ana is still silent. meshd reports no dynamic address, which must not count as having none."""
+        for address in ("auto", "203.0.113.99"):
+            community.configure("luz", "public_address", address)
+            with stopped_monitor.running() as monitor:
+                monitor.step(6, traffic=False)
+            assert luz.sh(self.show_port) == "655\n"
+
+    def test_one_dead_friend_does_not_change_the_port(self, community, luz, stopped_monitor):
+        community.add_machine("rosa", 13, "none")
+        community.init("rosa", "--vpn wireguard --public-address 203.0.113.13")
+        community.run("luz", f"meshctl friend add '{community.key_line('rosa')}'")  # she never adds luz
+        community.configure("luz", "public_address", None)
+        community["ana"].sh(f"systemctl start {self.unit}")
+        luz.router = Router(luz)
+        with stopped_monitor.running() as monitor:
+            monitor.step(12)
+        assert luz.sh(self.show_port) == "655\n"
+
+    def test_recovers_behind_a_stale_nat_entry(self, community, luz, stopped_monitor):
+        luz.router.fail_over("203.0.113.113")
+        with stopped_monitor.running() as monitor:
+            monitor.step(3, traffic=False)
+            assert not pings(luz, vpn_address(community["ana"]))
+            monitor.step(traffic=False)
+            monitor.wait_for_link()
+            port = luz.sh(self.show_port)
+            monitor.step(6)
+            assert luz.sh(self.show_port) == port != "655\n"
+
+            community.configure("luz", "public_address", luz.public)
+            monitor.step()
+            assert luz.sh(self.show_port) == "655\n"

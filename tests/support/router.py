@@ -48,6 +48,18 @@ class Router:
         """Forwards these ports to the machine, for TCP and UDP."""
         self.run("nft", f"add element ip router forwarded {{ {', '.join(map(str, ports))} }}")
 
+    def fail_over(self, address):
+        """Switches to another uplink but keeps the NAT entries, whose packets are then lost."""
+        old, self._machine.public = self._machine.public, address
+        add_address(self, "wan", address)
+        rules = f"""flush chain ip router postrouting
+            add rule ip router postrouting oifname wan snat to {address}
+            add chain ip router isp {{ type filter hook postrouting priority 200; }}
+            add rule ip router isp ip saddr {old} drop
+            add rule ip router track ip daddr {old} drop
+        """
+        self.run("nft", "-f", "-", input=rules)
+
     def change_address(self, address):
         """Changes the public address and drops all connection state, as an ISP would.
 
