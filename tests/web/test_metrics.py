@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks the metrics, the alerting rules and their documentation, partly with promtool."""
 
+import json
 import re
 
 import pytest
@@ -100,3 +101,11 @@ def test_rules_and_dashboard_use_only_metrics_that_exist(site, file):
 @pytest.mark.parametrize("file", ["reference/metrics.md", translated("es/reference/metrics.md")])
 def test_documented_metrics_match_exported_metrics(site, file):
     assert metric_names(sandbox.read(SOURCE / "doc" / file)) == metric_names(site.request("/metrics").text)
+
+
+def test_dashboard_does_not_look_healthy_without_data():
+    """Grafana colors "No data" by a panel's base threshold, which is green unless the panel sets a color."""
+    for panel in json.loads(sandbox.read(SOURCE / "doc/grafana.json"))["panels"]:
+        defaults = panel["fieldConfig"]["defaults"]
+        assert panel["type"] == "timeseries" or defaults["color"]["fixedColor"] != "green", panel["title"]
+        assert defaults.get("noValue", "reported").endswith("reported"), panel["title"]

@@ -2,6 +2,7 @@
 """Remedies for services that have stopped or are misconfigured."""
 
 import json
+import re
 
 import pytest
 
@@ -35,6 +36,14 @@ def test_status_says_when_relays_queue_if_postfix_listens_without_greeting(commu
     community.mail.wait(sent)
 
 
+def run_cron_line(machine):
+    """Runs the monitoring guide's cron job. Returns the file that the node exporter would read."""
+    guide = sandbox.read(SOURCE / "doc/how-to/monitoring.md")
+    command, directory = re.search(r"\* root (cd (\S+) .*)", guide).groups()
+    machine.sh(f"mkdir -p {directory}; {command}", check=False)
+    return machine.read(f"{directory}/meshd.prom")
+
+
 def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(community):
     luz = community["luz"]
     luz.sh(f"systemctl enable --now meshd-web@{NET}")
@@ -53,7 +62,9 @@ def test_prometheus_raises_an_alert_and_has_data_for_the_whole_dashboard(communi
             for target in panel["targets"]:
                 prometheus.wait_for_series(target["expr"].replace("$instance", ".*"))
 
+        assert "meshd_domain_state{" in run_cron_line(luz)
         luz.sh(f"systemctl stop meshd@{NET}")
+        assert run_cron_line(luz) == "meshd_up 0\n"
         prometheus.wait_for_alert("MeshdDown")
     luz.sh(f"systemctl start postfix meshd@{NET}")
     community.wait_until_mail_arrives("luz")
