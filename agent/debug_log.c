@@ -38,11 +38,14 @@ void debug_log_report_dropped(struct debug_log *log)
 	log->dropped = 0;
 }
 
-static void append_member(
-        struct buffer *line, const struct context *ctx, const char *role, const uint8_t *key)
+/* Uses our name for the member, or else `card_name`, which may be NULL. */
+static void append_member(struct buffer *line, const struct context *ctx, const char *role,
+        const uint8_t *key, const char *card_name)
 {
 	const char *name = context_name_of(ctx, key);
 
+	if (name == NULL)
+		name = card_name;
 	if (name != NULL && member_name_check(name, strlen(name)) == RESULT_OK)
 		buffer_printf(line, " %s=%s", role, name);
 	buffer_printf(line, " %s_key=%s", role, key16_text(key).text);
@@ -57,10 +60,10 @@ static void log_message(void *state, const struct context *ctx, const uint8_t pe
 	const uint8_t *author =
 	        message != NULL && message->document.length > 0 ? signed_doc_author(message->document) : NULL;
 
-	append_member(&fields, ctx, "peer", peer);
+	append_member(&fields, ctx, "peer", peer, NULL);
 	buffer_printf(&fields, " type=%s", message != NULL ? message_names[message->type] : "unknown");
 	if (author != NULL) {
-		append_member(&fields, ctx, "author", author);
+		append_member(&fields, ctx, "author", author, NULL);
 		buffer_printf(&fields, " version=%" PRIu64, signed_doc_seq(message->document));
 	}
 	log_printf(LOG_DEBUG, "message %s%.*s", is_sent ? "sent" : "received", (int)fields.length,
@@ -104,7 +107,7 @@ static void log_card(
 	struct buffer fields = {.max = SIZE_MAX};
 	unsigned count = 0;
 
-	append_member(&fields, ctx, "author", card->key);
+	append_member(&fields, ctx, "author", card->key, card->name);
 	buffer_printf(&fields, " version=%" PRIu64, card->seq);
 	append_changed_fields(&fields, &card_schema, previous->key != NULL ? previous : NULL, card);
 	append_difference(&fields, "added", card->domains, previous->domains, &count);
@@ -122,7 +125,7 @@ static void log_beacon(
 		return;
 	struct buffer fields = {.max = SIZE_MAX};
 
-	append_member(&fields, ctx, "author", beacon->key);
+	append_member(&fields, ctx, "author", beacon->key, NULL);
 	buffer_printf(&fields, " version=%" PRIu64, beacon->seq);
 	append_changed_fields(&fields, &beacon_schema, previous->key != NULL ? previous : NULL, beacon);
 	log_printf(LOG_DEBUG, "beacon accepted%.*s", (int)fields.length, (const char *)fields.data);
