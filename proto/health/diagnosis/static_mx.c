@@ -19,6 +19,15 @@ bool static_mx_is_eligible(const struct relay_health *relay)
 	return !relay->relay->card.has_dynamic_address && !relay->relay->beacon.draining;
 }
 
+bool static_mx_is_held_back(
+        const struct health_inputs *inputs, const struct audited_host *host, const struct relay_health *relay)
+{
+	return static_mx_is_eligible(relay) && relay->is_connected && !relay->decision.is_excluded &&
+	       !audited_host_has(host, &relay->relay->public[FAMILY_IPV4]) &&
+	       reachability_get(inputs->reachability, relay->relay, FAMILY_IPV4)->reach == REACH_SILENT &&
+	       !reachability_all_failed(inputs->reachability);
+}
+
 bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay)
 {
@@ -28,7 +37,8 @@ bool static_mx_should_list(
 	                   !reason_is_set(&inputs->mta->reason);
 
 	return static_mx_is_eligible(relay) && (!relay->decision.is_excluded || is_starting) &&
-	       !health_has_lost_address(ctx, inputs, relay->relay);
+	       !health_has_lost_address(ctx, inputs, relay->relay) &&
+	       (relay->is_in_dns || !reachability_shows_unreachable(inputs->reachability, relay->relay));
 }
 
 bool static_mx_awaits_probe(
@@ -250,6 +260,15 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
 
 /* --- Warnings --- */
 
+static struct finding held_back(const struct comparison *comparison, const struct member *relay)
+{
+	const struct probe_result *probe =
+	        reachability_get(comparison->inputs->reachability, relay, FAMILY_IPV4);
+
+	return finding_with_detail(
+	        finding_make(FINDING_RELAY_UNREACHABLE, relay->key, &probe->reason), "held_back");
+}
+
 static struct finding find_mismatch(const struct comparison *comparison, const struct audited_domain *entry,
         const struct audited_host *host)
 {
@@ -266,6 +285,8 @@ static struct finding find_mismatch(const struct comparison *comparison, const s
 		if (is_manual && is_listed && !static_mx_is_eligible(relay))
 			finding = wrong_addresses(
 			        relay->relay->beacon.draining ? "draining" : "dynamic", relay);
+		else if (static_mx_is_held_back(comparison->inputs, host, relay))
+			finding = held_back(comparison, relay->relay);
 		else if ((is_listed || is_missing) && lacks_pin(host, relay))
 			finding = finding_with_detail(
 			        finding_make(FINDING_TLSA_MISMATCH, relay->relay->key, NULL), "relay");

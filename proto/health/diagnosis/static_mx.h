@@ -16,10 +16,15 @@
 /* Returns true if the relay can be used in a static MX: it has a fixed address and is not draining. */
 bool static_mx_is_eligible(const struct relay_health *relay);
 
+/* Returns true if `host` lacks a working relay only because our probes, which reach others, don't reach it.
+ */
+bool static_mx_is_held_back(const struct health_inputs *inputs, const struct audited_host *host,
+        const struct relay_health *relay);
+
 /*
  * Returns true if a static MX should list the relay's IPv4 address now: the relay is eligible, our card does
- * not exclude it, and no other server answers at that address. The local relay qualifies from startup until a
- * probe fails.
+ * not exclude it, and no other server answers at that address. An unreachable address qualifies only if it is
+ * in DNS already. The local relay qualifies from startup until a probe fails.
  */
 bool static_mx_should_list(
         const struct context *ctx, const struct health_inputs *inputs, const struct relay_health *relay);
