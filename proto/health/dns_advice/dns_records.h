@@ -36,6 +36,7 @@ struct dns_record {
 	const uint8_t *member;       /* key of the relay, exit or publisher concerned, or NULL; borrowed */
 	bool is_other_server;        /* an MX host that is not known to be this server or a relay */
 	int64_t wait_s;              /* until the caches that `note` is about have expired, or 0 */
+	int64_t age_s;               /* since the success that `note` is about, or 0 */
 
 	struct first_relays first_relays; /* for an MX record that is to be added, changed or removed */
 };
