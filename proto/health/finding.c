@@ -36,6 +36,7 @@ const char *const finding_variant_names[FINDING_VARIANTS] = {
         [VARIANT_PUBLISHER_SILENT] = "publisher_silent",
         [VARIANT_UNSENT] = "unsent",
         [VARIANT_HELD] = "held",
+        [VARIANT_DELETED] = "deleted",
         [VARIANT_REPORTED] = "reported",
         [VARIANT_NO_FRIEND] = "no_friend",
         [VARIANT_NO_OFFER] = "no_offer",
@@ -229,7 +230,8 @@ bool finding_is_same(const struct finding *a, const struct finding *b)
 {
 	return a->code == b->code && memcmp(a->member, b->member, KEY_SIZE) == 0 &&
 	       strcmp(a->domain, b->domain) == 0 && strcmp(a->pool, b->pool) == 0 &&
-	       strcmp(a->host, b->host) == 0 && address_compare(&a->address, &b->address) == 0;
+	       strcmp(a->host, b->host) == 0 && address_compare(&a->address, &b->address) == 0 &&
+	       (a->variant == VARIANT_DELETED) == (b->variant == VARIANT_DELETED);
 }
 
 struct event finding_event(const struct finding *finding, enum event_code code)

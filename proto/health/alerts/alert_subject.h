@@ -14,7 +14,7 @@ enum { ALERT_WORD_SIZE = 48 };
 /* Fields that do not apply are "". */
 struct alert_subject {
 	char cause[ALERT_WORD_SIZE]; /* the finding's name, which unlike its code is stable across versions */
-	char detail[ALERT_WORD_SIZE];     /* with TRAIT_PER_DETAIL; or the start of a new MX host's name */
+	char detail[ALERT_WORD_SIZE];     /* if it makes a new alert; or the start of a new MX host's name */
 	char member[KEY_POOL_LENGTH + 1]; /* KEY16 */
 	char domain[DOMAIN_LENGTH_MAX + 1];
 	bool is_outage;  /* it breaks `domain`; a warning that turns into an outage is a new subject */
