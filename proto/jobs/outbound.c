@@ -31,6 +31,7 @@ static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fie
 
 static const struct field spf_request_fields[] = {
         DOMAIN_FIELD(struct spf_request, domain),
+        FIELD(FIELD_STRING, struct spf_request, own_label, 0, .is_optional = true),
         FIELD(FIELD_STRING, struct spf_request, include, 0, .is_optional = true),
         ARRAY_FIELD(struct spf_request, senders, count, SPF_SENDERS_MAX, &sender_schema),
 };
@@ -55,7 +56,7 @@ static const struct field spf_result_fields[] = {
         KEYWORD_FIELD(struct spf_result, host, exit_hosts),
         REASON_FIELD(struct spf_result, error),
         FIELD(FIELD_STRING, struct spf_result, terms, 0, .is_free_text = true, .is_appended = true),
-        FIELD(FIELD_FLAG, struct spf_result, has_indirect_mx, 0, .is_appended = true),
+        FIELD(FIELD_STRING, struct spf_result, mx_term, 0, .is_free_text = true, .is_appended = true),
         FIELD(FIELD_UINT, struct spf_result, spare_lookups, UINT8_MAX, .is_appended = true),
         FIELD(FIELD_UINT, struct spf_result, spare_voids4, UINT8_MAX, .is_appended = true),
         FIELD(FIELD_UINT, struct spf_result, spare_voids6, UINT8_MAX, .is_appended = true),
@@ -72,9 +73,11 @@ static bool skip_prefix(const char **text, const char *prefix)
 	return true;
 }
 
-bool spf_term_is_own_mx(const char *term, const char *domain)
+bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_label)
 {
 	skip_prefix(&term, "+");
+	if (skip_prefix(&term, "a:"))
+		return own_label != NULL && skip_prefix(&term, own_label) && term[0] == '.';
 	if (!skip_prefix(&term, "mx"))
 		return false;
 	if (skip_prefix(&term, ":") &&

@@ -42,6 +42,7 @@ struct spf_sender {
 
 struct spf_request {
 	char domain[DOMAIN_LENGTH_MAX + 1];
+	char own_label[KEY_POOL_LENGTH + 1]; /* our KEY16 */
 	/* The pool name whose SPF record tracks dynamic addresses (SPEC 10.5); "" if we have no pool. */
 	char include[DOMAIN_LENGTH_MAX + 1];
 	struct spf_sender senders[SPF_SENDERS_MAX];
@@ -58,6 +59,10 @@ enum exit_host {
 	EXIT_HOSTS
 };
 
+struct spf_term {
+	char text[sizeof "include:" + DOMAIN_LENGTH_MAX];
+};
+
 struct spf_result {
 	struct spf_sender senders[SPF_SENDERS_MAX]; /* same senders as in the request */
 	unsigned count;
@@ -72,22 +77,18 @@ struct spf_result {
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
-	bool has_indirect_mx; /* an included or redirected record authorizes the domain's MX hosts */
-	bool is_partly_read;  /* a lookup failed, so `has_indirect_mx` may be false in error */
+	struct spf_term mx_term; /* a term, maybe in an included record, that passes our relays; or "" */
+	bool is_partly_read;     /* a lookup failed, so `mx_term` may be empty in error */
 	/* Lookups left, in all and of those that may find no address (RFC 7208 4.6.4). 0 if unknown. */
 	unsigned spare_lookups, spare_voids4, spare_voids6;
 };
 
 #define SPF_VERSION "v=spf1"
 
-struct spf_term {
-	char text[sizeof "include:" + DOMAIN_LENGTH_MAX];
-};
-
 /* Returns the term that authorizes `sender`. `include` is as in the request. */
 struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include);
 
-/* Returns true if `term`, in the record for `domain`, authorizes that domain's MX hosts. */
-bool spf_term_is_own_mx(const char *term, const char *domain);
+/* Returns true if `term` authorizes the MX hosts of `domain`, or is "a:OWN_LABEL.*" (unless that is NULL). */
+bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_label);
 
 extern const struct schema spf_request_schema, spf_result_schema;

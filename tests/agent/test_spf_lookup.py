@@ -9,10 +9,15 @@ from tests.agent.scripted_dns import ONE, RESOLVER
 pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
 
 EXIT, EXIT6 = "203.0.113.77", "2001:db8::77"
+LABEL = "kx4t7m2qv5wd3ayz"
 OTHERS = f"""vps A {EXIT}
 {EXIT}._spf A 127.0.0.2
 77.113.0.203.in-addr A 127.0.0.2
 far A 203.0.113.78
+{LABEL} A {EXIT}
+{LABEL}2 A {EXIT}
+mailserverbackup A {EXIT}
+relays TXT "v=spf1 a:{LABEL}.{DOMAIN}"
 yes TXT "v=spf1 ip4:{EXIT} -all"
 no TXT "v=spf1 -all"
 ours TXT "v=spf1 mx:{DOMAIN}"
@@ -130,7 +135,25 @@ def test_counts_the_lookups_that_are_left(look_up, terms, spare):
 @pytest.mark.parametrize("name, is_found", [("ours", True), ("theirs", False)])
 def test_finds_our_mx_in_an_included_record(look_up, name, is_found):
     found = look_up(f"v=spf1 include:{name}.{DOMAIN} -all", senders=())
-    assert found.get("has_indirect_mx", False) == is_found
+    assert found["mx_term"] == (f"mx:{DOMAIN}" if is_found else "")
+
+
+@pytest.mark.parametrize(
+    "term, mx_term, is_listed",
+    [
+        (f"a:{LABEL}.{DOMAIN}", f"a:{LABEL}.{DOMAIN}", False),
+        (f"+A:{LABEL.upper()}.%{{d}}/24", f"A:{LABEL.upper()}.{DOMAIN}", False),
+        (f"include:relays.{DOMAIN}", f"a:{LABEL}.{DOMAIN}", False),
+        ("mx/24", "mx", False),
+        (f"-a:{LABEL}.{DOMAIN}", "", False),
+        (f"a:{LABEL}2.{DOMAIN}", "", True),
+        (f"a:mailserverbackup.{DOMAIN}", "", True),  # also 16 characters of base 32
+    ],
+)
+def test_a_term_for_our_mx_name_counts_as_mx(look_up, term, mx_term, is_listed):
+    """SPEC 9.10"""
+    found = look_up(f"v=spf1 {term} -all", own_label=LABEL)
+    assert (found["mx_term"], found["senders"][0].get("is_listed", False)) == (mx_term, is_listed)
 
 
 def test_reports_an_include_that_could_not_be_read(net, look_up):

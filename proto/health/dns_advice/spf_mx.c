@@ -175,8 +175,11 @@ static char *try_rewrite(const struct spf_mx_inputs *inputs, const char *record,
 
 	for (const char *rest = record; *rest != '\0'; rest += strspn(rest, " ")) {
 		rest += snprintf(term, sizeof term, "%.*s", (int)strcspn(rest, " "), rest);
-		if (spf_term_is_own_mx(term, inputs->entry->domain)) {
+		if (spf_term_is_own_mx(term, inputs->entry->domain, NULL)) {
 			expand_mx(&rewrite, term + strcspn(term, "/"));
+			freed++;
+		} else if (spf_term_is_own_mx(term, inputs->entry->domain, inputs->own_label.text)) {
+			add_sending_relays(&rewrite); /* an "a:" term never covered the other MX hosts */
 			freed++;
 		} else {
 			add_term(&rewrite, "", term, "");
