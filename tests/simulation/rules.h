@@ -47,6 +47,8 @@ enum rule {
 	/* dns_command: static_mx.h. */
 	RULE_NEVER_EMPTIED,
 	RULE_FEW_UPDATES,
+	RULE_REACHABLE_ONLY,
+	RULE_COMMAND_TESTED,
 
 	/* Alerts and status: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,

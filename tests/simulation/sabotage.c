@@ -141,6 +141,18 @@ static void repeat_updates(struct interception *caught)
 		static_mx_update(caught->world, caught->node, &caught->effect->request->dns_update);
 }
 
+static void add_silent_address(struct interception *caught)
+{
+	if (is_job(caught, JOB_DNS_UPDATE))
+		caught->effect->request->dns_update.addresses[0] = internet_address(UNUSED_ADDRESS);
+}
+
+static void drop_updates(struct interception *caught)
+{
+	if (is_job(caught, JOB_DNS_UPDATE))
+		caught->times = 0;
+}
+
 /* Drops former relays from the ingress roster. */
 static void drop_former_relays(struct interception *caught)
 {
@@ -341,6 +353,8 @@ static const struct saboteur {
 
         [RULE_NEVER_EMPTIED] = {empty_the_name, "drain", FOUNDERS_ONLY},
         [RULE_FEW_UPDATES] = {repeat_updates, "drain", FOUNDERS_ONLY},
+        [RULE_REACHABLE_ONLY] = {add_silent_address, "drain", FOUNDERS_ONLY},
+        [RULE_COMMAND_TESTED] = {drop_updates, QUIET, FOUNDERS_ONLY},
 
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
         [RULE_DEAD_RELAY_REPORTED] = {drop_log, QUIET, FOUNDERS_ONLY},
@@ -373,7 +387,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->mild = saboteur->population != WITH_NEWCOMERS;
 	options->short_queue = rule == RULE_EXPIRY_REPORTED;
 	options->dead_relay = rule == RULE_DEAD_RELAY_REPORTED;
-	options->dns_command = rule == RULE_NEVER_EMPTIED || rule == RULE_FEW_UPDATES;
+	options->dns_command = rule >= RULE_NEVER_EMPTIED && rule <= RULE_COMMAND_TESTED;
 	options->nodes = SIMULATION_NODES_MIN + 1;
 	options->days = 0.2;
 	return saboteur->intercept != NULL;

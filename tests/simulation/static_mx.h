@@ -11,7 +11,7 @@
 
 #include "tests/simulation/world.h"
 
-/* Publishes the addresses of the member's planned relays and starts the periodic status checks. */
+/* Publishes the addresses of the member's planned relays and starts the periodic checks. */
 void static_mx_publish(struct world *world, struct node *node);
 
 /* Runs dns_command, and checks its arguments and how often it runs. Returns false if it reports an error. */

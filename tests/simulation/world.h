@@ -200,6 +200,8 @@ struct node {
 	const char *first_domain; /* the one that it started with, even if that has moved */
 	struct provider {
 		int64_t down_until_ms;
+		int64_t run_ms;       /* of the latest run */
+		unsigned errors;      /* reported in a row, since meshd was started or configured */
 		unsigned incarnation; /* of the meshd that made the runs counted in `full_ms` */
 		int64_t full_ms;      /* when those runs are paid off, at one every ten minutes */
 	} provider;                   /* its DNS provider, if it uses dns_command */
