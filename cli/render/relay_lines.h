@@ -18,10 +18,3 @@ const char *listing_text(const char *listing);
 
 /* Prints which relays this publisher lists for each member, from a `status` or `why` response. */
 void print_listing_lines(FILE *out, const json_t *view);
-
-/*
- * Returns the state to show for a "relay_paths" entry. A relay that is down is "broken" even if its last
- * canary arrived. One whose last canary no longer counts, perhaps because it has just disconnected, is
- * "unknown".
- */
-const char *relay_state(const json_t *relay);

@@ -254,7 +254,6 @@ const char *evidence_word(const char *state)
 	static const struct code_text words[] = {
 	        {"verified", N_("OK")},
 	        {"untested", N_("untested")},
-	        {"unknown", N_("unknown")},
 	        {"broken", N_("failing")},
 	        {NULL, NULL},
 	};

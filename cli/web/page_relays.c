@@ -6,7 +6,6 @@
 
 #include "cli/common/i18n.h"
 #include "cli/render/age.h"
-#include "cli/render/relay_lines.h"
 #include "cli/render/text.h"
 #include "cli/web/html.h"
 #include "cli/web/tone.h"
@@ -90,7 +89,7 @@ static struct week read_week(const json_t *status)
 
 static const char *relay_tone(const struct relay *relay)
 {
-	return state_tone(relay_state(relay->entry));
+	return state_tone(field_text(relay->entry, "state"));
 }
 
 /* --- The mail path --- */
@@ -142,7 +141,7 @@ static void write_bands(FILE *out, const struct week *week, int end_x, bool is_c
 static void write_relay_box(FILE *out, const struct week *week, const struct relay *relay)
 {
 	html(out, "<li class='%s'><b>%s</b><span class='state'>%s", relay_tone(relay),
-	        member_label(relay->entry).text, evidence_word(relay_state(relay->entry)));
+	        member_label(relay->entry).text, evidence_word(field_text(relay->entry, "state")));
 	if (!field_flag(relay->entry, "in_dns"))
 		html(out, ", %s", _("not in DNS"));
 	html(out, "</span>");

@@ -24,6 +24,17 @@ static void apply_canary_score(struct relay_health *health, const struct context
 	health->missed = canary_monitor_missed(inputs->canaries, tested->key);
 }
 
+/* A relay that is down is broken even if its last canary arrived. One that is still being set up is not. */
+static enum evidence_state verdict_of(const struct relay_health *health)
+{
+	if (health->decision.condition == RELAY_CONDITION_NO_SESSION ||
+	        (health->decision.condition == RELAY_CONDITION_MTA_DOWN && health->evidence.at_ms != 0))
+		return EVIDENCE_BROKEN;
+	if (health->evidence.state == EVIDENCE_VERIFIED && !health->is_connected)
+		return EVIDENCE_UNTESTED;
+	return health->evidence.state;
+}
+
 static bool uses_a_pool(const struct context *ctx, const struct health_inputs *inputs)
 {
 	for (unsigned i = 0; i < ctx->settings->domain_count; i++) {
@@ -66,6 +77,7 @@ unsigned relay_health_list(const struct context *ctx, const struct health_inputs
 		        outside_mail_is_recent(ctx, inputs, relay, health->outside_mail_s);
 		if (tested != NULL)
 			apply_canary_score(health, ctx, inputs, tested);
+		health->verdict = verdict_of(health);
 		health->is_usable = health->is_connected && health->failure == NULL &&
 		                    (health->has_recent_outside_mail ||
 		                            !reachability_shows_unreachable(inputs->reachability, relay));

@@ -16,6 +16,7 @@
 struct relay_health {
 	const struct member *relay;
 	struct relay_decision decision; /* our decision, as published in our card */
+	enum evidence_state verdict;    /* what every screen and metric shows */
 	bool is_in_dns;
 	unsigned name_servers;        /* name servers that return its address for our name */
 	bool is_connected;            /* it is this server, or we have a session with it */

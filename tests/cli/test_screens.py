@@ -159,17 +159,9 @@ def test_member_cannot_hide_this_server_by_taking_its_name(render, daemon):
     assert daemon.calls()[-1] == ["find", "ours"]
 
 
-@pytest.mark.parametrize(
-    "standing, canary, word",
-    [
-        ("good", {"canary_age_s": 20}, "unknown"),
-        ("draining", {"canary_age_s": 20}, "unknown"),
-        ("mta_down", {"canary_age_s": 20}, "failing"),
-        ("untested", {}, "untested"),
-    ],
-)
-def test_relay_is_untested_only_before_its_first_test(render, standing, canary, word):
-    relay = {"name": "paz", "state": "untested", "standing": standing, **canary}
+@pytest.mark.parametrize("state, word", [("verified", "OK"), ("untested", "untested"), ("broken", "failing")])
+def test_relay_table_shows_the_same_verdict_as_the_metric(render, state, word):
+    relay = {"name": "paz", "state": state, "standing": "mta_down", "canary_age_s": 20}
     assert re.search(rf"\npaz +{word} ", render("status", {**load("status"), "relay_paths": [relay]}))
 
 

@@ -178,7 +178,7 @@ def test_each_friend_has_a_row(site, browser):
 
 
 def test_a_disconnected_relay_is_not_green_and_its_queue_is_unknown(site, browser):
-    site.status["relay_paths"][0]["standing"] = "no_session"
+    site.status["relay_paths"][0].update(standing="no_session", state="broken")
     next(each for each in site.answers["members"] if each["name"] == "ana")["connected"] = False
     browser.open(site.url)
     assert browser.each("#path .path li .state")[0] == "failing"

@@ -157,6 +157,45 @@ static void status_includes_details_of_each_problem(void **state)
 	expect(EVA, "why", "['luz.test']", "{'mx_error': {'reason': 'ns.luz.test: no answer'}}");
 }
 
+static void wait_for_eva(enum relay_condition condition)
+{
+	for (unsigned waited_s = 0; cluster_view(LUZ).relays[1].decision.condition != condition; waited_s++) {
+		assert_true(waited_s < 600);
+		cluster_wait(1);
+	}
+	assert_int_not_equal(cluster_view(LUZ).relays[1].evidence.state, EVIDENCE_BROKEN);
+}
+
+/* The screens and the metrics both show `state`. */
+static void relay_that_is_down_is_broken_although_its_last_canary_arrived(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	wait_for_eva(RELAY_CONDITION_MTA_DOWN);
+	expect(LUZ, "status", "[]", "{'relay_paths': [{'state': 'verified'}, {'state': 'broken'}]}");
+}
+
+static void disconnected_relay_is_untested_and_then_broken(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].is_offline = true;
+	for (unsigned waited_s = 0; cluster_view(LUZ).relays[1].is_connected && waited_s < 600; waited_s++)
+		cluster_wait(1);
+	expect(LUZ, "status", "[]", "{'relay_paths': [{}, {'standing': 'good', 'state': 'untested'}]}");
+	wait_for_eva(RELAY_CONDITION_NO_SESSION);
+	expect(LUZ, "status", "[]", "{'relay_paths': [{'state': 'verified'}, {'state': 'broken'}]}");
+}
+
+static void relay_that_has_never_run_is_untested(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster.nodes[EVA].canary_fault = CANARY_UNREACHABLE;
+	cluster_restart(LUZ);
+	wait_for_eva(RELAY_CONDITION_MTA_DOWN);
+	expect(LUZ, "status", "[]", "{'relay_paths': [{}, {'state': 'untested'}]}");
+}
+
 static void relay_and_publisher_lists_served_members(void **state)
 {
 	(void)state;
@@ -631,6 +670,9 @@ UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(only_lasting_policy_deferrals_and_held_mail_raise_an_alert),
         CLUSTER_TEST(probes_exit_rarely_but_immediately_after_a_change), CLUSTER_TEST(status_of_healthy_home),
         CLUSTER_TEST(status_includes_details_of_each_problem),
+        CLUSTER_TEST(relay_that_is_down_is_broken_although_its_last_canary_arrived),
+        CLUSTER_TEST(disconnected_relay_is_untested_and_then_broken),
+        CLUSTER_TEST(relay_that_has_never_run_is_untested),
         CLUSTER_TEST(relay_and_publisher_lists_served_members),
         CLUSTER_TEST(member_shows_that_no_pool_is_shared),
         CLUSTER_TEST(member_includes_card_and_relationship_fields),
