@@ -103,28 +103,6 @@ static bool sync_relays(struct relay_roster *roster, const struct context *ctx,
 	return has_changed;
 }
 
-/* Copies each exit's pin from its card. Returns true if the list changed. */
-static bool sync_exits(
-        struct relay_roster *roster, const struct settings *settings, const struct members *members)
-{
-	struct exit_pin exits[EXITS_MAX] = {0};
-	bool has_changed;
-
-	roster->exit_count = 0;
-	for (unsigned i = 0; i < settings->exit_count; i++) {
-		const struct friend *friend = settings_exit(settings, i);
-		const struct member *member = friend != NULL ? members_find(members, friend->key) : NULL;
-
-		if (!has_pin(member))
-			continue;
-		memcpy(exits[roster->exit_count].key, member->key, KEY_SIZE);
-		memcpy(exits[roster->exit_count++].pin, member->card.home.pins[0], PIN_SIZE);
-	}
-	has_changed = memcmp(roster->exits, exits, sizeof exits) != 0;
-	memcpy(roster->exits, exits, sizeof exits);
-	return has_changed;
-}
-
 void relay_roster_run(struct relay_roster *roster, struct context *ctx,
         const struct friend_removals *removals, const struct members *members)
 {
@@ -133,10 +111,7 @@ void relay_roster_run(struct relay_roster *roster, struct context *ctx,
 
 	if (roster->inputs_generation == generation)
 		return;
-	bool have_relays_changed = sync_relays(roster, ctx, removals, members);
-	bool have_exits_changed = sync_exits(roster, ctx->settings, members);
-
-	if (have_relays_changed || have_exits_changed)
+	if (sync_relays(roster, ctx, removals, members))
 		task_schedule(ctx, JOB_RELAY_ROSTER, NO_SUBJECT, 0);
 	roster->inputs_generation = generation;
 }
@@ -145,8 +120,6 @@ bool relay_roster_prepare(const struct relay_roster *roster, struct job_request 
 {
 	request->roster.relays = array_copy(roster->list, roster->count, sizeof *roster->list);
 	request->roster.count = roster->count;
-	memcpy(request->roster.exits, roster->exits, sizeof roster->exits);
-	request->roster.exit_count = roster->exit_count;
 	request->roster.checked_ms = roster->checked_ms;
 	return true;
 }

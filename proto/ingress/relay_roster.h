@@ -11,8 +11,7 @@
  * At startup the roster is restored from its file rather than the state DB. Otherwise a corrupt DB would make
  * us forget former relays, and their queued mail would bounce.
  *
- * The file also holds our exits' pins (SPEC 9.11). These are not restored, since any reachable exit resends
- * its card.
+ * The file also lists our exits, which exit_monitor.h adds.
  *
  * Task: JOB_RELAY_ROSTER, periodically and on every change.
  * No I/O, clock or global state. Aborts when out of memory.
@@ -32,8 +31,6 @@ enum { ROSTER_GRACE_S = (2 + QUEUE_LIFETIME_MAX_DAYS) * 24 * 3600 };
 struct relay_roster {
 	struct admitted_relay *list; /* sorted by key */
 	unsigned count;
-	struct exit_pin exits[EXITS_MAX];
-	unsigned exit_count;
 	int64_t checked_ms;         /* copied to struct roster_request */
 	uint64_t inputs_generation; /* generation of the cards and settings that `list` was built from */
 };

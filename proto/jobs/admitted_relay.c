@@ -15,6 +15,7 @@ static const struct schema admitted_relay_schema = {SCHEMA(struct admitted_relay
 static const struct field exit_pin_fields[] = {
         FIELD(FIELD_KEY, struct exit_pin, key, 0),
         FIELD(FIELD_COPY, struct exit_pin, pin, 0),
+        FIELD(FIELD_FLAG, struct exit_pin, is_skipped, 0, .is_appended = true),
 };
 static const struct schema exit_pin_schema = {SCHEMA(struct exit_pin, exit_pin_fields)};
 

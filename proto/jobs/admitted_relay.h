@@ -24,6 +24,7 @@ enum { EXITS_MAX = 8 };
 struct exit_pin {
 	uint8_t key[KEY_SIZE];
 	uint8_t pin[PIN_SIZE]; /* from its card */
+	bool is_skipped;       /* because of SPF (exit_monitor.h) */
 };
 
 /* A local domain whose MX now points to another member (moved_domains.h). */

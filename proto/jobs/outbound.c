@@ -26,14 +26,15 @@ static const struct field sender_fields[] = {
         FIELD(FIELD_FLAG, struct spf_sender, is_in_pool, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_removable, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_sender, has_term, 0, .is_appended = true),
+        FIELD(FIELD_FLAG, struct spf_sender, is_rejected, 0, .is_appended = true),
 };
-static const struct schema sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
+const struct schema spf_sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
 
 static const struct field spf_request_fields[] = {
         DOMAIN_FIELD(struct spf_request, domain),
         FIELD(FIELD_STRING, struct spf_request, own_label, 0, .is_optional = true),
         FIELD(FIELD_STRING, struct spf_request, include, 0, .is_optional = true),
-        ARRAY_FIELD(struct spf_request, senders, count, SPF_SENDERS_MAX, &sender_schema),
+        ARRAY_FIELD(struct spf_request, senders, count, SPF_SENDERS_MAX, &spf_sender_schema),
 };
 const struct schema spf_request_schema = {SCHEMA(struct spf_request, spf_request_fields)};
 
@@ -46,7 +47,7 @@ static const char *const exit_hosts[EXIT_HOSTS] = {
 };
 
 static const struct field spf_result_fields[] = {
-        ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &sender_schema),
+        ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &spf_sender_schema),
         FLAG_FIELD(struct spf_result, has_record),
         FIELD(FIELD_FLAG, struct spf_result, has_duplicate, 0, .is_optional = true),
         FIELD(FIELD_FLAG, struct spf_result, uses_mx, 0, .is_optional = true),
@@ -84,6 +85,16 @@ bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_la
 	        (skip_prefix(&term, domain) || skip_prefix(&term, "%{d}") || skip_prefix(&term, "%{o}")))
 		skip_prefix(&term, ".");
 	return term[0] == '\0' || term[0] == '/';
+}
+
+const struct spf_sender *spf_find_sender(
+        const struct spf_sender *senders, unsigned count, const struct address *address)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (address_compare(&senders[i].address, address) == 0)
+			return &senders[i];
+	}
+	return NULL;
 }
 
 struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include)

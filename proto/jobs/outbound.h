@@ -37,6 +37,7 @@ struct spf_sender {
 	bool is_offered;   /* it is not an exit in use, and so is not added to `wanted` */
 	bool is_in_pool;   /* result only: it is dynamic, and the request's `include` lists it */
 	bool is_listed;    /* result only: the SPF record authorizes it */
+	bool is_rejected;  /* result only: the record is certain to give it a hard fail */
 	bool has_term;     /* result only: the record, valid or not, has an exact "ip4:" term for it */
 };
 
@@ -85,10 +86,14 @@ struct spf_result {
 
 #define SPF_VERSION "v=spf1"
 
+/* Returns the first of `senders` that has `address`, or NULL. */
+const struct spf_sender *spf_find_sender(
+        const struct spf_sender *senders, unsigned count, const struct address *address);
+
 /* Returns the term that authorizes `sender`. `include` is as in the request. */
 struct spf_term spf_sender_term(const struct spf_sender *sender, const char *include);
 
 /* Returns true if `term` authorizes the MX hosts of `domain`, or is "a:OWN_LABEL.*" (unless that is NULL). */
 bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_label);
 
-extern const struct schema spf_request_schema, spf_result_schema;
+extern const struct schema spf_sender_schema, spf_request_schema, spf_result_schema;

@@ -4,12 +4,13 @@
  *
  * After a long outage, Postfix waits over an hour before it retries. We therefore flush its queue once an
  * exit accepts a probe or a message, and give the mail two hours to leave before it counts as stuck. Only the
- * Postfix driver lists such mail, so no other server is flushed.
+ * Postfix driver lists such mail, so no other server is flushed. A skipped exit counts as not answering.
  *
  * Task: JOB_HOME_FLUSH. Log event: EVENT_OUTBOUND_FLUSHED. No I/O, clock or global state.
  */
 #pragma once
 
+#include "proto/monitors/exit_monitor.h"
 #include "proto/mta/queue_monitor.h"
 
 /* Zero-initialize before use. Times in s are the ingress's Unix times, and times in ms are monotonic. */
@@ -24,7 +25,8 @@ struct outbound_backlog {
 
 /* Requests a flush if one is due. `queue` is the mail server's. */
 void outbound_backlog_run(struct outbound_backlog *backlog, struct context *ctx,
-        const struct smarthost_status *port, const struct queue_monitor *queue);
+        const struct exit_monitor *exits, const struct smarthost_status *port,
+        const struct queue_monitor *queue);
 
 /* Returns the number of deferred outbound recipients, other than those that a recent outage explains. */
 uint64_t outbound_backlog_stuck(

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checking an SPF record for our exits and suggesting a corrected one, against scripted name servers."""
 
+import dns.flags
+import dns.rdatatype
 import pytest
 
 from tests.agent.dns_rig import DOMAIN, configure, failing, host
@@ -10,6 +12,7 @@ pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
 
 EXIT, EXIT6 = "203.0.113.77", "2001:db8::77"
 LABEL = "kx4t7m2qv5wd3ayz"
+KEY16 = "fgwlvykbxtfpbmro"
 OTHERS = f"""vps A {EXIT}
 {EXIT}._spf A 127.0.0.2
 77.113.0.203.in-addr A 127.0.0.2
@@ -22,6 +25,9 @@ yes TXT "v=spf1 ip4:{EXIT} -all"
 no TXT "v=spf1 -all"
 ours TXT "v=spf1 mx:{DOMAIN}"
 theirs TXT "v=spf1 mx"
+typo TXT "v=spf1 ipv4:{EXIT} -all"
+lan A 192.168.1.2
+{KEY16} A 203.0.113.78
 loop TXT "v=spf1 include:loop.{DOMAIN}"
 """
 
@@ -91,6 +97,71 @@ def test_invalid_term_is_named_and_not_copied(look_up, term):
     found = look_up(f"v=spf1 ip4:{EXIT} {term} ~all")
     assert found["error"] == f"invalid term: {term}"
     assert not found["senders"][0].get("is_listed") and found["wanted"] == found["unchanged"] == ""
+
+
+def is_rejected(found):
+    return found["senders"][0].get("is_rejected", False)
+
+
+@pytest.mark.parametrize(
+    "terms",
+    [
+        "-all",
+        "ip4:192.0.2.1 ip6:2001:db8::/32 exp=%{l}.%{d} -all",
+        f"-ip4:{EXIT} mx +all",
+        "-include:yes.%{d} +all",
+        "a a:none.%{d} a:far.%{d} include:no.%{d} -all",
+        "redirect=no.%{d}",
+    ],
+)
+def test_reports_a_hard_fail(look_up, terms):
+    assert is_rejected(look_up(f"v=spf1 {terms}"))
+
+
+@pytest.mark.parametrize(
+    "terms",
+    [
+        f"ip4:{EXIT} -all",
+        "ip4:192.0.2.1",
+        "~all",
+        "?all",
+        "include:no.%{d} ~all",
+        "mx -all",
+        "ptr -all",
+        f"a:{KEY16}.{DOMAIN} -all",
+        f"+A:{KEY16.upper()}.{DOMAIN}/32 -all",
+        "a:%{l}.%{d} -all",
+        "include:%{l}.%{d} -all",
+        "exists:none.%{d} -all",
+        "include:theirs.%{d} -all",
+        "mx redirect=no.%{d}",
+        "redirect=%{l}.%{d}",
+        "a:lan.%{d} -all",  # split-horizon DNS
+        # Receivers report an error for the rest.
+        "ipv4:192.0.2.1 -all",
+        "include:typo.%{d} -all",
+        "include:none.%{d} -all",
+        "a a:none.%{d} a:void.%{d} -all",
+        "include:loop.%{d} -all",
+    ],
+)
+def test_an_uncertain_or_soft_result_is_not_a_hard_fail(look_up, terms):
+    """SPEC 9.11"""
+    assert not is_rejected(look_up(f"v=spf1 {terms}"))
+
+
+def test_the_resolvers_local_data_gives_no_hard_fail(net, look_up):
+    def from_hosts_file(response, is_tcp):
+        if response.question[0].rdtype == dns.rdatatype.A:
+            response.flags |= dns.flags.AA
+
+    net.tamper[RESOLVER] = from_hosts_file
+    assert not is_rejected(look_up("v=spf1 a:far.%{d} -all"))
+
+
+@pytest.mark.parametrize("records", [(), ("v=spf1 -all", "v=spf1 ip4:192.0.2.1 -all")])
+def test_only_a_single_record_gives_a_hard_fail(look_up, records):
+    assert not is_rejected(look_up(*records))
 
 
 def test_control_character_is_not_copied(look_up):

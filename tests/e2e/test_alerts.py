@@ -250,8 +250,9 @@ def test_then_the_mail_server_stops(community):
 def test_then_spf_breaks(community):
     publish(community, senders=["rosa"])
     wait_for_problems(community, "relay_not_connected", "spf_lacks_exit")
-    receive_alert(community, postmaster_mail, "SPF")
-    assert not alerts_in(operator_mail(community), "SPF")
+    receive_alert(community, postmaster_mail, "waits in your server's queue")
+    wait_until("the operator has it too", lambda: alerts_in(operator_mail(community), "SPF"), SECONDS, 1)
+    wait_for_problems(community, "relay_not_connected", "spf_lacks_exit")
 
 
 def test_then_the_mx_is_hijacked(community):

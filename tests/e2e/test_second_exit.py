@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A home that sends through one exit adds another, while receivers cache its SPF record (SPEC 9.11)."""
+"""A home that sends through one exit adds another, and then an exit moves (SPEC 9.11).
+
+The receiver requires an SPF pass, and caches the home's record.
+"""
 
 import time
 
@@ -9,15 +12,18 @@ from tests.e2e import outbound_setup
 from tests.e2e.scenario import LUZ
 from tests.support.community import CONF, SECONDS, Community
 from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER, NET, add_address
 
-pytestmark = pytest.mark.sandbox(seconds=105)
+pytestmark = [pytest.mark.sandbox(seconds=150), pytest.mark.ordered]
 
 TTL_SECONDS = 20  # of all records in the lab
+NEW_ADDRESS = "203.0.113.112"
 
 
 @pytest.fixture(scope="module")
 def community(build):
     community = Community(build)
+    community.require_spf()
     community.join("luz", 21, "--public-address 203.0.113.21 --relay no --publish no")
     community.host_domains("luz", LUZ)
     host = f"{community.status('luz')['mx_label']}.{LUZ}"
@@ -43,9 +49,74 @@ def test_second_exit_is_added_only_once_the_old_spf_record_has_expired(community
         return "exit rosa" in luz.read(CONF)
 
     outbound_setup.publish_spf(community, set_up("ana"))
-    assert "relayhost" in set_up("ana")
+    outbound_setup.run_printed_commands(luz, set_up("ana"))
     output = set_up("ana rosa")
     started = time.monotonic()
     outbound_setup.publish_spf(community, output)
     wait_until("a rerun succeeds", has_added_rosa, SECONDS, interval=2)
     assert time.monotonic() - started > TTL_SECONDS - 1  # meshd counts whole seconds
+
+
+def publish(community, terms):
+    outbound_setup.publish_spf(community, f'{LUZ}. TXT "v=spf1 {terms}"')
+
+
+def send(community, subject, count):
+    for _ in range(count):
+        community["luz"].run(
+            "sendmail", "-f", f"marta@{LUZ}", EXTERNAL_SENDER, input=f"Subject: {subject}\n\n"
+        )
+
+
+def wait_for_arrival(community, subject, count):
+    def have_arrived():
+        return sum(f"\nSubject: {subject}\n" in text for text in community.mail.inbox()) == count
+
+    wait_until(f"{count} messages {subject!r} arrive", have_arrived, SECONDS, interval=0.5)
+
+
+def test_an_added_exit_that_spf_rejects_gets_no_mail(community):
+    community.run("luz", "meshctl config unset exit rosa")
+    publish(community, f"ip4:{community['ana'].public} -all")
+    community.run("luz", "meshctl config add exit rosa")
+    assert "detail" not in community.wait_for_finding("luz", "spf_lacks_exit")
+    send(community, "one of two exits", 12)
+    wait_for_arrival(community, "one of two exits", 12)
+
+
+def test_an_exit_that_only_mx_lists_still_gets_mail(community):
+    community.run("luz", "meshctl config unset exit rosa")
+    publish(community, "mx -all")
+    assert community.check("luz")["outbound"]["spf"][0]["state"] == "broken"
+    send(community, "passes by mx", 3)
+    wait_for_arrival(community, "passes by mx", 3)
+
+
+def test_mail_waits_from_the_move_of_the_only_exit_until_the_old_record_expires(community):
+    luz, ana = community["luz"], community["ana"]
+    publish(community, f"ip4:{ana.public} -all")
+    community.check("luz")
+    add_address(ana, "wan", NEW_ADDRESS)
+    ana.sh(f"meshctl config set public_address {NEW_ADDRESS} && meshctl relay-config")
+    wait_until(
+        "luz knows the new address",
+        lambda: any(each.get("address") == NEW_ADDRESS for each in community.status("luz")["warnings"]),
+        SECONDS,
+        interval=1,
+    )
+    send(community, "after the move", 3)
+    wait_until("all are deferred", lambda: luz.sh("postqueue -j").count("451 4.4.1") == 3, SECONDS, 1)
+    luz.sh(f"systemctl restart meshd@{NET}; postqueue -f")
+    community.wait_for_finding("luz", "spf_lacks_exit/waiting")
+    assert "outbound_stuck" not in [each["code"] for each in community.check("luz")["warnings"]]
+
+    started = time.monotonic()
+    publish(community, f"ip4:{NEW_ADDRESS} -all")
+    community.check("luz")
+    community.wait_for_finding("luz", "spf_lacks_exit/waiting")
+    # A check only brings forward the next lookup, which is up to two minutes away.
+    wait_until(
+        "the queue is empty", lambda: community.check("luz") and not luz.sh("postqueue -j"), SECONDS, 2
+    )
+    assert time.monotonic() - started > TTL_SECONDS - 1
+    wait_for_arrival(community, "after the move", 3)

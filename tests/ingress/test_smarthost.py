@@ -329,6 +329,24 @@ def test_skips_silent_exit(home, ana, rosa):
     ended.set()
 
 
+def test_defers_mail_until_meshd_stops_skipping_the_exit(home, ana):
+    def set_skipped(is_skipped):
+        roster = json.loads((rig.VAR / "ingress-relays.json").read_text())
+        roster["exits"] = [{**each, "is_skipped": is_skipped} for each in roster["exits"]]
+        sandbox.replace(rig.VAR / "ingress-relays.json", json.dumps(roster))
+
+    set_skipped(True)
+    client = log_in()
+    client.mail("")
+    for user in "ab":
+        code, text = client.rcpt(f"{user}@out.test")
+        assert code == 451 and text.startswith(b"4.4.1 No exit")
+    assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 0
+    assert not ana.dialogues
+    set_skipped(False)
+    assert send(log_in())[0] == 250
+
+
 def test_tries_unresponsive_exits_once_per_transaction(home, ana):
     ana.replies["greeting"] = rig.HANG_UP
     client = log_in()

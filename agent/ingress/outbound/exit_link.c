@@ -168,6 +168,8 @@ static void try_exits(struct exit_link *link)
 	exits_shuffle(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
 	link->tried = 0;
 	link->answer = (struct exit_answer){.result.code = 0};
+	if (link->exits.skipped_count > 0) /* stands if no other exit is left to try */
+		link->answer.result = (struct exchange_result){.text = "skipped because of SPF"};
 	proceed(link);
 }
 

@@ -68,6 +68,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
 		if (fd < 0)
 			break; /* for example, out of descriptors */
 		INVARIANT(source.length > 0);
+		ingress->reload(ingress); /* meshd flushes the queue right after it stops skipping an exit */
 		smarthost_client_accept(ingress, fd, &source);
 	}
 	uv_poll_stop(poll);

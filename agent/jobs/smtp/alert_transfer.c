@@ -68,14 +68,18 @@ bool alert_transfer_to_exit(const struct worker *worker, const struct alert_mess
         int64_t deadline_ms, struct reason *reason)
 {
 	struct exit_list exits = read_exits(worker);
+	unsigned total = exits.count + exits.skipped_count;
+	struct alert_message copy = *message;
 	bool is_sent = false;
 
-	for (unsigned i = 0; i < exits.count && !is_sent && blocking_now_ms() < deadline_ms; i++) {
+	for (unsigned i = 0; i < total && !is_sent && blocking_now_ms() < deadline_ms; i++) {
 		int64_t timeout_ms = min_ms(EXIT_SESSION_MS, deadline_ms - blocking_now_ms());
 		struct smtp_session session;
 
+		if (i >= exits.count) /* SPF rejects our domains at this exit, so use the null sender */
+			copy.from = NULL;
 		is_sent = open_session(&session, worker, &exits.list[i], timeout_ms) &&
-		          alert_transfer(&session, message) == SMTP_OK;
+		          alert_transfer(&session, &copy) == SMTP_OK;
 		*reason = reason_about(exits.list[i].name, smtp_reply_reason(&session.reply));
 		smtp_close(&session);
 	}

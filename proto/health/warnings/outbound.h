@@ -4,7 +4,7 @@
  *
  * There is no end-to-end test: an exit accepts a message before the recipient's server does, and a message to
  * ourselves never leaves the exit. The smarthost port, each exit and each domain's SPF record are therefore
- * checked and reported separately. The results do not affect routing.
+ * checked and reported separately. Only exit_monitor.h affects routing.
  *
  * No I/O, clock or global state.
  */
@@ -21,6 +21,7 @@ struct exit_health {
 	const struct exit_probe_result *probe; /* NULL until a probe completes */
 	int64_t probed_ms;                     /* when `probe` completed (monotonic) */
 	const struct exit_report *report;      /* as reported by the exit, or NULL */
+	bool is_skipped;                       /* as in struct exit_target */
 };
 
 struct spf_health {
@@ -45,7 +46,7 @@ struct spf_health outbound_spf(
 /* Returns true if the ingress is running and listening on the smarthost port. */
 bool outbound_is_listening(const struct health_inputs *inputs);
 
-/* Returns true if we send through exits, and all of them are broken. */
+/* Returns true if we send through exits, and all of them are broken or skipped. */
 bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *inputs);
 
 /*
