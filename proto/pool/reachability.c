@@ -292,9 +292,11 @@ bool reachability_all_failed(const struct reachability *reachability)
 
 bool reachability_shows_unreachable(const struct reachability *reachability, const struct member *relay)
 {
-	enum reach reach = reachability_get(reachability, relay, FAMILY_IPV4)->reach;
+	const struct probe_result *result = reachability_get(reachability, relay, FAMILY_IPV4);
 
-	return reach == REACH_WRONG_HOST || (reach == REACH_SILENT && !reachability_all_failed(reachability));
+	if (result->reach == REACH_SILENT)
+		return result->is_suspect || !reachability_all_failed(reachability);
+	return result->reach == REACH_WRONG_HOST;
 }
 
 /* --- Results --- */
@@ -398,6 +400,8 @@ void reachability_on_result(struct reachability *reachability, struct context *c
 		if (is_success)
 			result->is_internal = outcome->status == RELAY_PROBE_INTERNAL && !is_publisher(ctx);
 		result->was_reached |= probe_result_is_verified(result);
+		result->is_suspect = !result->was_reached &&
+		                     (result->is_suspect || !reachability_all_failed(reachability));
 		result->has_status = true;
 		result->status = outcome->status;
 		result->reason = outcome->reason;

@@ -39,6 +39,7 @@ struct probe_result {
 	int64_t reconnected_ms;         /* when the relay's session last came up during those failures */
 	enum reach reach;               /* conclusion from all probes so far */
 	bool was_reached;               /* the address has been verified at least once */
+	bool is_suspect;                /* it never was, and has failed while another relay was verified */
 	/*
 	 * The latest success came through a tunnel or a LAN. Never set at a publisher, because members take a
 	 * relay that its beacon omits to be down.
@@ -107,7 +108,7 @@ bool reachability_all_failed(const struct reachability *reachability);
 /*
  * Returns true if our probes show that senders cannot reach `relay` over IPv4: another server answers there,
  * or it does not respond while other relays do. If no relay responds, the result is inconclusive, because
- * many providers block outgoing port 25.
+ * many providers block outgoing port 25, unless the address is already suspect.
  */
 bool reachability_shows_unreachable(const struct reachability *reachability, const struct member *relay);
 

@@ -25,7 +25,7 @@ bool static_mx_is_held_back(
 	return static_mx_is_eligible(relay) && relay->is_connected && !relay->decision.is_excluded &&
 	       !audited_host_has(host, &relay->relay->public[FAMILY_IPV4]) &&
 	       reachability_get(inputs->reachability, relay->relay, FAMILY_IPV4)->reach == REACH_SILENT &&
-	       !reachability_all_failed(inputs->reachability);
+	       reachability_shows_unreachable(inputs->reachability, relay->relay);
 }
 
 bool static_mx_should_list(
