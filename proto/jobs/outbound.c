@@ -27,6 +27,7 @@ static const struct field sender_fields[] = {
         FIELD(FIELD_FLAG, struct spf_sender, is_removable, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_sender, has_term, 0, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_sender, is_rejected, 0, .is_appended = true),
+        FIELD(FIELD_UINT, struct spf_sender, cached_until_s, INT64_MAX, .is_appended = true),
 };
 const struct schema spf_sender_schema = {SCHEMA(struct spf_sender, sender_fields)};
 

@@ -39,6 +39,8 @@ struct spf_sender {
 	bool is_listed;    /* result only: the SPF record authorizes it */
 	bool is_rejected;  /* result only: the record is certain to give it a hard fail */
 	bool has_term;     /* result only: the record, valid or not, has an exact "ip4:" term for it */
+	/* domain_history.h only: until when an earlier record that rejected it may be cached (Unix time) */
+	int64_t cached_until_s;
 };
 
 struct spf_request {

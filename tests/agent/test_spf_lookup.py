@@ -25,6 +25,7 @@ yes TXT "v=spf1 ip4:{EXIT} -all"
 no TXT "v=spf1 -all"
 ours TXT "v=spf1 mx:{DOMAIN}"
 theirs TXT "v=spf1 mx"
+macro TXT "v=spf1 redirect=%{{l}}.%{{d}}"
 typo TXT "v=spf1 ipv4:{EXIT} -all"
 lan A 192.168.1.2
 {KEY16} A 203.0.113.78
@@ -134,6 +135,7 @@ def test_reports_a_hard_fail(look_up, terms):
         "include:%{l}.%{d} -all",
         "exists:none.%{d} -all",
         "include:theirs.%{d} -all",
+        "include:macro.%{d} -all",
         "mx redirect=no.%{d}",
         "redirect=%{l}.%{d}",
         "a:lan.%{d} -all",  # split-horizon DNS
