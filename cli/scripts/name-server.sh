@@ -43,8 +43,8 @@ require_separate_account() {
 			"$powerdns_config_dir"/pdns.d/*.conf "${zone_list%/*}"
 		;;
 	esac
-	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm -o+w -o -perm -g+w ! -group 0 \) -print \
-		2>/dev/null) || :
+	# Even root's group counts, since an ACL that lets another account write shows up in the group's bits.
+	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm /022 \) -print 2>/dev/null) || :
 	[ -z "$writable" ] ||
 		die "Nothing was changed, because another account could become root by changing these paths:
 			%s
