@@ -388,6 +388,26 @@ static void offline_diagnosis_suppresses_warnings(void **state)
 	assert_warnings(LUZ, "");
 }
 
+static void defer_all_mail(enum node_index node, struct job_result *result)
+{
+	if (node == EVA && result->type == JOB_MTA_PROBE)
+		result->mta_probe = (struct mta_probe_result){.is_deferring = true, .reason.text = "451"};
+	fail_job(node, result);
+}
+
+static void relay_that_defers_for_lack_of_tables_has_one_problem(void **state)
+{
+	(void)state;
+	cluster.tamper = defer_all_mail;
+	failing_job = JOBS;
+	assert_warnings(EVA, "relay_mta_down/defers 451");
+	failing_job = JOB_ROUTE_MAPS;
+	cluster_reboot(EVA);
+	cluster_wait(60);
+	assert_non_null(cluster_warning(EVA, FINDING_STATE_NOT_WRITABLE));
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+}
+
 static void reports_failed_job_with_reason(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -793,7 +813,9 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning
         CLUSTER_TEST(friend_request_keeps_headline_and_clears_with_sender),
         CLUSTER_TEST(reports_vpn_address_mismatch_with_friends_file),
         CLUSTER_TEST(reports_single_path_to_publishers), CLUSTER_TEST(reports_silent_publisher),
-        CLUSTER_TEST(reports_failed_job_with_reason), CLUSTER_TEST(offline_diagnosis_suppresses_warnings),
+        CLUSTER_TEST(reports_failed_job_with_reason),
+        CLUSTER_TEST(relay_that_defers_for_lack_of_tables_has_one_problem),
+        CLUSTER_TEST(offline_diagnosis_suppresses_warnings),
         CLUSTER_TEST(warns_about_dead_resolver_even_without_pool),
         CLUSTER_TEST(domain_warnings_include_domain_name),
         CLUSTER_TEST(warns_about_settings_that_disable_relaying),
