@@ -255,7 +255,8 @@ def test_relay_disk_full(community):
 def test_relay_table_is_damaged(community, table):
     rosa = community["rosa"]
     rosa.sh(f"dd if=/dev/zero of=/var/lib/meshd/{NET}/tables/{table}.lmdb bs=4096 count=2 conv=notrunc")
-    assert smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("451")
+    uncached = f"marta+{table}@{LUZ}"  # smtpd(8) remembers its lookups
+    assert smtp.rcpt(uncached, to=rosa.public, machine=community.external).startswith("451")
     finding = check(community, "rosa", CRITICAL, "relay_mta_down/defers")
     community.run("rosa", fix_commands(finding["remedy"])[0])
     assert smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("250")
