@@ -88,7 +88,7 @@ def test_a_friend_has_a_new_vpn_address(community, operator):
     teo.sh(f"cd /etc/tinc/{NET}; sed -i 's/{teo.vpn}/{address}/' tinc-up hosts/teo")
     community.configure("teo", "vpn_address", address)
     teo.sh(f"systemctl restart tinc@{NET} meshd@{NET}")
-    assert "your VPN address" in community.wait_for_finding("teo", "home_unreachable")["text"]
+    assert "run this on rosa" in community.wait_for_finding("teo", "home_unreachable")["remedy"]
     operator.repair("rosa")
     wait_until("rosa delivers to teo", lambda: "home_unreachable" not in codes_at(community, "teo"), SECONDS)
     assert address in community["rosa"].read(f"/etc/meshd/{NET}/friends")
