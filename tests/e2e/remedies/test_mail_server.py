@@ -254,6 +254,8 @@ def test_relay_disk_full(community):
 @pytest.mark.parametrize("table", ["relay_domains", "transport"])
 def test_relay_table_is_damaged(community, table):
     rosa = community["rosa"]
+    # Each update repairs the tables, and the recipient list is the last one in a new community.
+    community.wait_for_output("rosa", f"cat /var/log/meshd@{NET}.log", "count=1 cause=recipients")
     rosa.sh(f"dd if=/dev/zero of=/var/lib/meshd/{NET}/tables/{table}.lmdb bs=4096 count=2 conv=notrunc")
     uncached = f"marta+{table}@{LUZ}"  # smtpd(8) remembers its lookups
     assert smtp.rcpt(uncached, to=rosa.public, machine=community.external).startswith("451")
