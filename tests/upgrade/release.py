@@ -9,6 +9,7 @@ MEMBER/state.db     meshd's state
 MEMBER/status.json  output of `meshctl --json status` while healthy
 """
 
+import fcntl
 import os
 import tempfile
 from pathlib import Path
@@ -37,14 +38,20 @@ def build_package(tree, options=""):
     return next(tree.parent.glob("meshd_*.deb"))
 
 
+def _build_commit(commit, package):
+    with tempfile.TemporaryDirectory(dir=PACKAGES) as work:
+        sandbox.run("git", "archive", "--prefix=tree/", f"--output={work}/tree.tar", commit, cwd=SOURCE)
+        sandbox.run("tar", "-xf", "tree.tar", cwd=work)
+        build_package(Path(work, "tree")).rename(package)
+
+
 def package_of(release):
     """Returns the path of a release's package. The first call takes a few minutes to build it."""
     commit = _commit_of(release)
     package = PACKAGES / f"{commit}.deb"
-    if not package.exists():
-        PACKAGES.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=PACKAGES) as work:
-            sandbox.run("git", "archive", "--prefix=tree/", f"--output={work}/tree.tar", commit, cwd=SOURCE)
-            sandbox.run("tar", "-xf", "tree.tar", cwd=work)
-            build_package(Path(work, "tree")).rename(package)
+    PACKAGES.mkdir(parents=True, exist_ok=True)
+    with open(package.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # a parallel test may be building it
+        if not package.exists():
+            _build_commit(commit, package)
     return package
