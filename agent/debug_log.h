@@ -4,8 +4,8 @@
  * beacon, and finished job.
  *
  * These lines are not events. They have their own rate limit and stay out of the history, and the core never
- * learns whether they are enabled. They contain only locally configured names, public keys, validated
- * domains, IP addresses and numbers: never a message's text or a job's output.
+ * learns whether they are enabled. They contain only public keys, validated member names and domains, IP
+ * addresses and numbers: never a message's text or a job's output.
  */
 #pragma once
 

@@ -76,7 +76,7 @@ void submission_tls_ready(struct submission *session);
 
 /*
  * Completes any other request with a `code` from exit_reply_code() and sets `smtp.output`. The reply quotes
- * `reason` and attributes it to `exit_name`, which is "" if there is no exit. `is_unanswered`, from
+ * `reason` and attributes it to `exit_name`, which is "" if no exit was tried. `is_unanswered`, from
  * exit_is_unanswered(), selects the enhanced code 4.4.1.
  */
 void submission_answer(struct submission *session, unsigned code, bool is_unanswered, const char *exit_name,

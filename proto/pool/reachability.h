@@ -2,8 +2,8 @@
  *
  * Probes relays at their public addresses, as an external sender would, and stores the results (SPEC 11). A
  * publisher probes all relays every 100 s to decide which to publish (relay_filter.h). Other members probe
- * only their own relays, every 5 minutes, for status output. Retries start at 15 s. Each member's beacon
- * lists the relays it reached, for display only.
+ * only their own relays, every 5 minutes, for status output and their static MX (static_mx.h). Retries start
+ * at 15 s. Each member's beacon lists the relays it reached, which never affects a pool.
  *
  * A probe can take a minute, and a malicious member can invent many slow relays. Each friend's relay
  * therefore has its own job limit (task.h), and the other relays are prioritized by trust share
