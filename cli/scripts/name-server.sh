@@ -27,30 +27,39 @@ as_server() {
 	as_user "$account" "$@"
 }
 
-# require_separate_account: exits if the server's account is missing, or if any account but root can write to
-# a directory in which root edits files, or to a file that root parses.
-require_separate_account() {
-	id "$account" >/dev/null 2>&1 ||
-		die "Nothing was changed, because the account %s does not exist.
-			The tools for %s must run as that account." "$account" "$name_server"
-	case $software in
-	nsd) set -- "$nsd_config_dir" "$nsd_conf" "$nsd_conf.d" "$nsd_conf.d"/*.conf ;;
-	knot) set -- "$knot_config_dir" ;;
-	bind) set -- "${bind_config_file%/*}" ;;
+# exposed_paths TYPES PATH...: prints each PATH that leads to or through something that an account other than
+# root can write, following links. TYPES is what counts, as in `ls -l`: "d" for directories, "-" for files.
+#
+# Even root's group counts, since an ACL that lets another account write shows up in the group's bits.
+exposed_paths() (
+	types=$1
+	shift
+	for path; do
+		namei -l -- "$path" 2>/dev/null | grep -E "^[$types][-rwxsStT]{9} " |
+			grep -qvE '^.....-..-. +root ' || continue
+		printf '%s\n' "$path"
+	done
+)
+
+# require_protected_config: exits if another account can replace a file that root edits, or write to one that
+# root parses.
+require_protected_config() {
+	exposed=$(case $software in
+	nsd) exposed_paths -d "$nsd_conf" "$nsd_conf.d" "$nsd_conf.d"/*.conf ;;
+	knot) exposed_paths d "$knot_config_dir" "$knot_conf" ;;
+	bind) exposed_paths d "${bind_config_file%/*}" "$bind_config_file" ;;
 	powerdns)
-		zone_list=$(powerdns_zone_list)
-		set -- "$powerdns_config_dir" "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
-			"$powerdns_config_dir"/pdns.d/*.conf "${zone_list%/*}"
+		exposed_paths -d "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
+			"$powerdns_config_dir"/pdns.d/*.conf
+		exposed_paths d "$(powerdns_zone_list)"
 		;;
-	esac
-	# Even root's group counts, since an ACL that lets another account write shows up in the group's bits.
-	writable=$(find -L "$@" -prune \( ! -user 0 -o -perm /022 \) -print 2>/dev/null) || :
-	[ -z "$writable" ] ||
+	esac)
+	[ -z "$exposed" ] ||
 		die "Nothing was changed, because another account could become root by changing these paths:
 			%s
-			If %s writes zone files there, move them first. Then make the paths writable
-			only by root (chown root, chmod go-w), and run this command again." \
-			"$(quote "$writable")" "$name_server"
+			If %s writes zone files there, move them first. Then make the paths and their
+			parent directories writable only by root (namei -l, chown root, chmod go-w),
+			and run this command again." "$(quote "$exposed")" "$name_server"
 }
 
 # is_pool ZONE: a pool's zone file needs no check, since the server can transfer the zone again.
