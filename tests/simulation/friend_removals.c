@@ -66,7 +66,7 @@ void friend_removals_plan_friends(struct world *world)
 		if (node->is_byzantine || !needs_a_friend(world, node))
 			continue;
 		founder = choose_founder(world, node);
-		if (node->is_installed)
+		if (node->is_installed || world->now_ms > 0) /* its setup may be past adding friends */
 			operator_request_friendship(world, node, founder);
 		else
 			operator_plan_friendship(node, founder);
