@@ -19,6 +19,7 @@ enum {
 struct pair {
 	int64_t connected_ms;  /* when they were last known to be connected */
 	bool knows_of_removal; /* the first has had time to learn that the second removed it */
+	bool was_relayed_for;  /* the second accepted the first's mail until the removal */
 	int64_t idle_ms;       /* fault-free time since the removal with nothing queued */
 };
 
@@ -103,16 +104,26 @@ static void check_nothing_is_stranded(
 		        home->name);
 }
 
+/* A member that wasn't relaying may end the link at once, and the other cannot tell that from an outage. */
+static bool awaits_farewell_in_vain(
+        const struct world *world, const struct pair *pair, const struct node *node, const struct node *other)
+{
+	return !pair->was_relayed_for && mta_admits(world, node, other) && has_removed(other, node) &&
+	       !other->former[node->index].has_link;
+}
+
 static void check_link_ends(
         struct world *world, struct pair *pair, const struct node *node, const struct node *other)
 {
 	int64_t limit_ms = node->publishes || other->publishes ? PUBLISHER_LINK_END_MS : LINK_END_MS;
 	bool is_idle = are_undisturbed(world, node, other) && mta_count_queued_for(world, node, other) == 0 &&
 	               mta_count_queued_for(world, other, node) == 0;
+	enum excuse excuse = awaits_farewell_in_vain(world, pair, node, other)
+	                             ? EXCUSE_NO_FAREWELL_OWED
+	                             : excuse_stale(pair, node, other);
 
 	pair->idle_ms = is_idle ? pair->idle_ms + MINUTE : 0;
-	if (pair->idle_ms != limit_ms ||
-	        !rule_applies(world, RULE_LINK_ENDS, excuse_stale(pair, node, other)))
+	if (pair->idle_ms != limit_ms || !rule_applies(world, RULE_LINK_ENDS, excuse))
 		return;
 	if (node->former[other->index].has_link)
 		violation(world, RULE_LINK_ENDS,
@@ -126,7 +137,8 @@ static void check_pair(
 	if (!has_removed(node, other) && !has_removed(other, node)) {
 		bool is_connected = are_connected(world, node, other) && are_undisturbed(world, node, other);
 
-		*pair = (struct pair){.connected_ms = is_connected ? world->now_ms : pair->connected_ms};
+		*pair = (struct pair){.connected_ms = is_connected ? world->now_ms : pair->connected_ms,
+		        .was_relayed_for = mta_accepts_for(other, node)};
 		return;
 	}
 	if (node->reset_ms > world->now_ms - MINUTE)
