@@ -16,7 +16,7 @@
 /* Returns true if the relay can be used in a static MX: it has a fixed address and is not draining. */
 bool static_mx_is_eligible(const struct relay_health *relay);
 
-/* Returns true if `host` omits `relay` only because our probes fail there while they reach other relays. */
+/* Returns true if `host` omits `relay` only because our probes failed there but reached other relays. */
 bool static_mx_is_held_back(const struct health_inputs *inputs, const struct audited_host *host,
         const struct relay_health *relay);
 
