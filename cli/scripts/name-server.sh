@@ -10,6 +10,7 @@
 : || . "$share/variables.sh" # for shellcheck
 
 nsd_conf=$nsd_config_dir/nsd.conf knot_conf=$knot_config_dir/knot.conf
+bind_file=${bind_config_file%/*}/meshd.conf powerdns_zones=$powerdns_config_dir/meshd.zones
 
 # select_name_server SERVICE: sets $name_server, $software, $server_program and $account.
 select_name_server() {
@@ -27,39 +28,43 @@ as_server() {
 	as_user "$account" "$@"
 }
 
-# exposed_paths TYPES PATH...: prints each PATH that leads to or through something that an account other than
-# root can write, following links. TYPES is what counts, as in `ls -l`: "d" for directories, "-" for files.
+# exposed_paths TYPES PATHS...: prints each path that leads to or through something that an account other than
+# root can write, or a link that such an account made. TYPES is what else counts, as in `ls -l`: "d" for
+# directories, "-" for files. An argument may hold several paths, one per line.
 #
-# Even root's group counts, since an ACL that lets another account write shows up in the group's bits.
+# Even root's group counts, since an ACL that lets another account write shows up in the group's bits. A path
+# is also printed if it is relative, or if namei gives up on it.
 exposed_paths() (
 	types=$1
 	shift
-	for path; do
-		namei -l -- "$path" 2>/dev/null | grep -E "^[$types][-rwxsStT]{9} " |
-			grep -qvE '^.....-..-. +root ' || continue
-		printf '%s\n' "$path"
+	printf '%s\n' "$@" | grep -a . | while IFS= read -r path; do
+		namei -l -- "$path" 2>/dev/null | awk -v counted="^[${types}l]" '
+			NR == 1 { is_traced = /^f: \// }
+			$0 ~ counted && ($2 != "root" || /^[^l](....|.......)w/) { is_exposed = 1 }
+			END { exit !is_traced || is_exposed }' || printf '%s\n' "$path"
 	done
 )
 
-# require_protected_config: exits if another account can replace a file that root edits, or write to one that
-# root parses.
+# require_protected_config [PATHS]: exits if another account can replace a file that root edits, or write to
+# one that root parses. PATHS are more files to edit, one per line.
 require_protected_config() {
-	exposed=$(case $software in
+	exposed=$(exposed_paths d "${1:-}" && case $software in
 	nsd) exposed_paths -d "$nsd_conf" "$nsd_conf.d" "$nsd_conf.d"/*.conf ;;
-	knot) exposed_paths d "$knot_config_dir" "$knot_conf" ;;
-	bind) exposed_paths d "${bind_config_file%/*}" "$bind_config_file" ;;
+	knot) exposed_paths d "$knot_config_dir" "$knot_config_dir"/*.conf ;;
+	bind) exposed_paths d "${bind_config_file%/*}" "$bind_config_file" "$bind_file" ;;
 	powerdns)
 		exposed_paths -d "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
 			"$powerdns_config_dir"/pdns.d/*.conf
-		exposed_paths d "$(powerdns_zone_list)"
+		exposed_paths d "$(powerdns_zone_list)" "$powerdns_zones"
 		;;
 	esac)
 	[ -z "$exposed" ] ||
 		die "Nothing was changed, because another account could become root by changing these paths:
 			%s
-			If %s writes zone files there, move them first. Then make the paths and their
-			parent directories writable only by root (namei -l, chown root, chmod go-w),
-			and run this command again." "$(quote "$exposed")" "$name_server"
+			If %s writes zone files there, move them first. Delete any links that you
+			did not make (namei -l shows them). Then make the paths and their parent
+			directories writable only by root (chown -h root, chmod go-w), and run this
+			command again." "$(quote "$exposed" | sort -u)" "$name_server"
 }
 
 # is_pool ZONE: a pool's zone file needs no check, since the server can transfer the zone again.
