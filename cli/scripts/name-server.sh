@@ -12,9 +12,11 @@
 nsd_conf=$nsd_config_dir/nsd.conf knot_conf=$knot_config_dir/knot.conf
 bind_file=${bind_config_file%/*}/meshd.conf powerdns_zones=$powerdns_config_dir/meshd.zones
 
-# select_name_server SERVICE: sets $name_server, $software, $server_program and $account.
+# select_name_server SERVICE: sets $name_server, $software, $server_program, $account and $zone_list, the file
+# that lists the zones of PowerDNS's BIND backend, if any. It is read only once, since it may change.
 select_name_server() {
-	name_server=$1
+	name_server=$1 zone_list=''
+	[ "$1" != pdns ] || zone_list=$(powerdns_setting bind-config | tail -n 1)
 	case $1 in
 	nsd) software=nsd server_program=nsd account=nsd ;;
 	knot) software=knot server_program=knotd account=knot ;;
@@ -29,42 +31,42 @@ as_server() {
 }
 
 # exposed_paths TYPES PATHS...: prints each path that leads to or through something that an account other than
-# root can write, or a link that such an account made. TYPES is what else counts, as in `ls -l`: "d" for
-# directories, "-" for files. An argument may hold several paths, one per line.
+# root can write, or a link that it made. TYPES is what counts besides links and special files, as in
+# `ls -l`: "d" for directories, "-" for files. An argument may hold several paths, one per line.
 #
 # Even root's group counts, since an ACL that lets another account write shows up in the group's bits. A path
-# is also printed if it is relative, or if namei gives up on it.
+# is also printed if it is relative, or if namei prints nothing for it.
 exposed_paths() (
 	types=$1
 	shift
 	printf '%s\n' "$@" | grep -a . | while IFS= read -r path; do
-		namei -l -- "$path" 2>/dev/null | awk -v counted="^[${types}l]" '
+		namei -l -- "$path" 2>/dev/null | awk -v counted="^[${types}lpcb]" '
 			NR == 1 { is_traced = /^f: \// }
 			$0 ~ counted && ($2 != "root" || /^[^l](....|.......)w/) { is_exposed = 1 }
 			END { exit !is_traced || is_exposed }' || printf '%s\n' "$path"
 	done
 )
 
-# require_protected_config [PATHS]: exits if another account can replace a file that root edits, or write to
+# require_protected_config PATHS: exits if another account can replace a file that root edits, or write to
 # one that root parses. PATHS are more files to edit, one per line.
 require_protected_config() {
-	exposed=$(exposed_paths d "${1:-}" && case $software in
+	exposed=$(exposed_paths d "$1" && case $software in
 	nsd) exposed_paths -d "$nsd_conf" "$nsd_conf.d" "$nsd_conf.d"/*.conf ;;
 	knot) exposed_paths d "$knot_config_dir" "$knot_config_dir"/*.conf ;;
 	bind) exposed_paths d "${bind_config_file%/*}" "$bind_config_file" "$bind_file" ;;
 	powerdns)
 		exposed_paths -d "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
 			"$powerdns_config_dir"/pdns.d/*.conf
-		exposed_paths d "$(powerdns_zone_list)" "$powerdns_zones"
+		exposed_paths d "$powerdns_zones"
 		;;
 	esac)
 	[ -z "$exposed" ] ||
 		die "Nothing was changed, because another account could become root by changing these paths:
 			%s
-			If %s writes zone files there, move them first. Delete any links that you
-			did not make (namei -l shows them). Then make the paths and their parent
-			directories writable only by root (chown -h root, chmod go-w), and run this
-			command again." "$(quote "$exposed" | sort -u)" "$name_server"
+			If %s writes zone files there, move them first. Remove any settings and links
+			that you did not make (namei -l shows links). Then make the paths and their
+			parent directories writable only by root (chown -h root, chmod go-w), and run
+			this command again." "$(quote "$exposed" | sort -u)" "$name_server"
 }
 
 # is_pool ZONE: a pool's zone file needs no check, since the server can transfer the zone again.
@@ -82,11 +84,6 @@ powerdns_setting() {
 	for file in "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir"/pdns.d/*.conf; do
 		[ "${file##*/}" = meshd.conf ] || sed -n "s/ *#.*//; s/^ *$1 *= *//p" "$file" 2>/dev/null || :
 	done
-}
-
-# powerdns_zone_list: prints the file that lists the BIND backend's zones, if there is one.
-powerdns_zone_list() {
-	powerdns_setting bind-config | tail -n 1
 }
 
 # powerdns_has_loaded ZONE: succeeds if the running server has this zone of the BIND backend in memory.
@@ -122,7 +119,7 @@ check_bind() {
 
 check_powerdns() {
 	as_server pdns_server --config=check && as_server pdnsutil list-all-zones >/dev/null || return
-	[ -n "$(powerdns_zone_list)" ] || return 0
+	[ -n "$zone_list" ] || return 0
 	as_server pdnsutil check-all-zones 2>/dev/null | grep 'not loaded' |
 		while IFS=\' read -r before zone after; do
 			if is_pool "$zone" || ! powerdns_has_loaded "$zone"; then continue; fi

@@ -55,7 +55,7 @@ export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_
 export depth status vpn_device is_slow needs                                          # doctor.sh
 export firewall_fix front_end is_undecided                                            # firewall.sh
 export name_server software server_program account nsd_conf knot_conf                 # name-server.sh
-export bind_file powerdns_zones                                                       # name-server.sh
+export bind_file powerdns_zones zone_list                                             # name-server.sh
 export scratch friends tunnel enter has_link LINK_LOST                                # rescue.sh
 export server server_port BEST_MX_TRANSPORT HOST_SERVERS WAIT_TRIES                   # setup/mail-server.sh
 export password_file                                                                  # setup/outbound.sh
