@@ -184,8 +184,10 @@ static void check_reachable(
 
 	for (const struct address *address = request->addresses;
 	        address < request->addresses + request->count; address++) {
+		if (address_compare(address, &node->public) == 0)
+			continue; /* a member does not probe itself (SPEC 11.3) */
 		if (!is_closed(world, address))
-			has_remote |= address_compare(address, &node->public) != 0;
+			has_remote = true;
 		else
 			adds_closed |= !addresses_contain(
 			        node->static_addresses, node->static_address_count, address);
