@@ -87,6 +87,7 @@ def test_the_gateway_keeps_its_mail_paths(c):
     c["paz"].run("sendmail", "-f", "marta@paz.example", EXTERNAL_SENDER, input="Subject: from paz\n\n")
     wait_until("the relay defers it", lambda: '"deferred"' in c["paz"].sh("postqueue -j"))
     c.run(*change_port)
+    wait_until("paz's queue is empty", lambda: not c["paz"].sh("postqueue -f; postqueue -j"))
     wait_until("it arrives", lambda: any("Subject: from paz" in text for text in c.mail.inbox()))
     c.mail.deliver("marta@gateway.example", "marta@paz.example")
 
