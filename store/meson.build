@@ -1,6 +1,7 @@
 # File handling shared by all programs: configuration, keys and the state DB.
 libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
+unistring = cc.find_library('unistring')
 store_lib = static_library('store',
   'codec/job_codec.c',
   'codec/json_file.c',
@@ -8,6 +9,7 @@ store_lib = static_library('store',
   'codec/record_json.c',
   'codec/route_lines.c',
   'codec/subject.c',
+  'codec/unicode.c',
   'config/config.c',
   'config/config_error.c',
   'config/config_files.c',
@@ -40,5 +42,5 @@ store_lib = static_library('store',
     '-DPOSTFIX_COMMAND_DIR="@0@"'.format(paths['postfix_command_dir']),
     '-DEXIM_PROGRAM="@0@"'.format(paths['exim_program']),
   ],
-  dependencies: [proto_dep, libuv, lmdb, jansson])
-store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson])
+  dependencies: [proto_dep, libuv, lmdb, jansson, unistring])
+store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson, unistring])

@@ -10,6 +10,7 @@
 #include "cli/common/i18n.h"
 #include "cli/common/net_option.h"
 #include "proto/util/assert.h"
+#include "store/codec/unicode.h"
 
 static const struct {
 	const char *name; /* the "code" in JSON output */
@@ -74,17 +75,16 @@ void print_escaped(FILE *out, const char *text)
 	        "\033[0m", "\033[1m", "\033[1;32m", "\033[1;33m", "\033[1;31m"};
 	bool has_color = uses_color(out);
 
-	for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
-		bool is_c0 = (*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f;
-		bool is_c1 = at[0] == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0; /* U+0080 to U+009F in UTF-8 */
-		const char *mark = strchr(marks, *at);
+	for (struct bytes rest = text_bytes(text); rest.length > 0;) {
+		struct character character = unicode_take(&rest);
+		bool is_layout = character.code == '\n' || character.code == '\t';
+		struct bytes shown = is_layout ? character.bytes : unicode_shown(character);
+		const char *mark = strchr(marks, character.bytes.data[0]);
 
 		if (mark == NULL)
-			fputc(is_c0 || is_c1 ? '?' : *at, out);
+			fwrite(shown.data, 1, shown.length, out);
 		else if (has_color)
 			fputs(sequences[mark - marks], out);
-		if (is_c1)
-			at++;
 	}
 }
 

@@ -65,7 +65,7 @@ void output_init(bool is_json, bool is_explained);
  */
 bool output_fini(bool has_succeeded);
 
-/* Writes `text` with each C0 or C1 control character, except newline and tab, replaced by "?". */
+/* Writes `text` with "?" for each invalid byte and invisible character, except newline and tab. */
 void print_escaped(FILE *out, const char *text);
 
 /* Like printf(), with the result escaped. Prints nothing with --json. */

@@ -4,30 +4,11 @@
 #include <string.h>
 
 #include "cli/common/i18n.h"
-#include "proto/util/alloc.h"
+#include "store/codec/unicode.h"
 
 #define FIRST_WORD "correomesh" /* in a key line, a version number follows */
-#define QUOTE '"'
 
 enum { PASTE_SIZE = 2 * KEYLINE_BYTES_MAX };
-
-/* Ranges of Unicode characters, in UTF-8, and the ASCII character that replaces each of them. */
-static const struct {
-	const char *first, *last;
-	char plain; /* 0 to drop an invisible character */
-} lookalikes[] = {
-        {"\u00a0", "\u00a0", ' '},                            /* no-break space */
-        {"\u00ab", "\u00ab", QUOTE},                          /* guillemets */
-        {"\u00bb", "\u00bb", QUOTE}, {"\u00ad", "\u00ad", 0}, /* soft hyphen */
-        {"\u2000", "\u200a", ' '},                            /* fixed-width spaces */
-        {"\u200b", "\u200f", 0},                              /* zero-width and directional marks */
-        {"\u2010", "\u2015", '-'},                            /* hyphens and dashes */
-        {"\u2018", "\u201f", QUOTE},                          /* typographic quotation marks */
-        {"\u2028", "\u2029", '\n'},                           /* line and paragraph separator */
-        {"\u202f", "\u202f", ' '},                            /* narrow no-break space */
-        {"\u2060", "\u2060", 0},                              /* word joiner */
-        {"\ufeff", "\ufeff", 0},                              /* byte order mark */
-};
 
 /* Returns the start of the first key line in `text`, or NULL. */
 static const char *find_start(const char *text)
@@ -47,39 +28,24 @@ bool paste_has_key_line(const char *text)
 }
 
 /*
- * Consumes input at `*at`. For a character in lookalikes[], returns its ASCII replacement (0: drop it).
- * Otherwise returns the next byte unchanged.
+ * Copies the text without invisible characters, and with lookalikes replaced by ASCII. Stops at a quotation
+ * mark, ")", or Markdown's "*" or "`", since no field of a key line contains these.
  */
-static char take_character(const char **at)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(lookalikes); i++) {
-		size_t length = strlen(lookalikes[i].first);
-
-		if (strncmp(*at, lookalikes[i].first, length) >= 0 &&
-		        strncmp(*at, lookalikes[i].last, length) <= 0 && strnlen(*at, length) == length) {
-			*at += length;
-			return lookalikes[i].plain;
-		}
-	}
-	return *(*at)++;
-}
-
-/*
- * Copies the text with its lookalikes replaced by ASCII. Stops at a quotation mark, ")", or Markdown's "*" or
- * "`", since no field of a key line contains these.
- */
-static void copy_plain(const char *at, char out[PASTE_SIZE])
+static void copy_plain(const char *text, char out[PASTE_SIZE])
 {
 	size_t used = 0;
 
-	while (*at != '\0' && used + 1 < PASTE_SIZE) {
-		char character = take_character(&at);
+	for (struct bytes rest = text_bytes(text); rest.length > 0;) {
+		struct character character = unicode_take(&rest);
+		char lookalike = unicode_ascii_lookalike(character.code);
+		struct bytes plain = lookalike != 0 ? bytes_of(&lookalike, 1) : character.bytes;
 
-		if (character == '\0')
+		if (plain.length > 1 && unicode_is_invisible(character.code))
 			continue;
-		if (strchr("\"'`*)", character) != NULL)
+		if (strchr("\"'`*)", plain.data[0]) != NULL || used + plain.length >= PASTE_SIZE)
 			break;
-		out[used++] = character;
+		memcpy(out + used, plain.data, plain.length);
+		used += plain.length;
 	}
 	out[used] = '\0';
 }

@@ -119,7 +119,7 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 {
 	struct line line, words;
 
-	line_split(text, text + strcspn(text, "#\n"), &line);
+	line_split(text, text + strcspn(text, "#\r\n"), &line);
 	line_split(value, value + strlen(value), &words);
 	if (words.count > 0 && field_is(words.fields[words.count - 1], "#")) {
 		words.count--;
@@ -138,7 +138,7 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 /* Writes `replacement`, followed by the trailing comment of the line `old` and the blanks before it. */
 static void write_with_comment(struct buffer *out, const char *replacement, const char *old)
 {
-	size_t start = strcspn(old, "#\n"), end = strcspn(old, "\n");
+	size_t start = strcspn(old, "#\r\n"), end = strcspn(old, "\r\n");
 
 	while (start < end && start > 0 && (old[start - 1] == ' ' || old[start - 1] == '\t'))
 		start--;
@@ -149,19 +149,20 @@ bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement)
 {
 	struct buffer out = {.max = SIZE_MAX};
+	struct lines lines = lines_of(text_bytes(edit->texts[file]));
+	struct bytes raw;
 	bool has_matched = false;
 
-	for (const char *line = edit->texts[file]; *line != '\0';) {
-		size_t length = strcspn(line, "\n");
+	while (lines_next_raw(&lines, &raw)) {
+		const char *line = (const char *)raw.data;
 
 		if (!line_matches(line, field, value)) {
-			buffer_printf(&out, "%.*s\n", (int)length, line);
+			buffer_printf(&out, "%.*s\n", (int)raw.length, line);
 		} else if (!has_matched) {
 			has_matched = true;
 			if (replacement != NULL)
 				write_with_comment(&out, replacement, line);
 		}
-		line += length + (line[length] == '\n');
 	}
 	if (!has_matched && replacement != NULL)
 		buffer_printf(&out, "%s\n", replacement);

@@ -3,11 +3,13 @@
 
 #include <string.h>
 #include <time.h>
+#include <uniwidth.h>
 
 #include "cli/common/i18n.h"
 #include "cli/common/output.h"
 #include "cli/render/age.h"
 #include "proto/util/buffer.h"
+#include "store/codec/unicode.h"
 
 const char *field_text(const json_t *object, const char *name)
 {
@@ -121,18 +123,17 @@ struct label time_label(long long unix_s, bool with_seconds)
 	return label;
 }
 
-static bool is_continuation_byte(char byte)
-{
-	return ((unsigned char)byte & 0xc0) == 0x80;
-}
-
 int text_width(const char *text, size_t length)
 {
 	int width = 0;
 
-	for (size_t i = 0; i < length; i++)
-		width += !is_continuation_byte(text[i]) &&
-		         (unsigned char)text[i] < (unsigned char)STYLE_END[0];
+	for (struct bytes rest = bytes_of(text, length); rest.length > 0;) {
+		struct character character = unicode_take(&rest);
+		struct bytes shown = unicode_shown(character);
+
+		if (character.bytes.data[0] < (uint8_t)STYLE_END[0])
+			width += u8_width(shown.data, shown.length, "UTF-8");
+	}
 	return width;
 }
 
@@ -205,10 +206,7 @@ static size_t quotation_line_length(const char *text, size_t width)
 		if (text[length] == ' ')
 			return length;
 	}
-	length = width;
-	while (length > 1 && is_continuation_byte(text[length]))
-		length--;
-	return length;
+	return unicode_prefix_length(text_bytes(text), width);
 }
 
 void print_quotation(FILE *out, int column, const char *text)

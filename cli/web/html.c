@@ -7,16 +7,18 @@
 #include <string.h>
 
 #include "proto/util/assert.h"
+#include "store/codec/unicode.h"
 
 static void write_escaped(FILE *out, const char *text)
 {
-	for (; *text != '\0'; text++) {
-		if (strchr("<>&\"'", *text) != NULL)
-			fprintf(out, "&#%d;", *text);
-		else if ((unsigned char)*text < ' ' && *text != '\n')
-			fputc('?', out);
+	for (struct bytes rest = text_bytes(text); rest.length > 0;) {
+		struct character character = unicode_take(&rest);
+		struct bytes shown = character.code == '\n' ? character.bytes : unicode_shown(character);
+
+		if (strchr("<>&\"'", shown.data[0]) != NULL)
+			fprintf(out, "&#%d;", shown.data[0]);
 		else
-			fputc(*text, out);
+			fwrite(shown.data, 1, shown.length, out);
 	}
 }
 

@@ -3,6 +3,8 @@
 
 #include <sodium.h>
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
 struct lines lines_of(struct bytes text)
 {
 	const char *start = text.data != NULL ? (const char *)text.data : "";
@@ -18,14 +20,47 @@ static const char *find(const char *at, const char *end, char wanted)
 	return found != NULL ? found : end;
 }
 
+bool lines_are_utf16(struct bytes text)
+{
+	if (text.length < 2)
+		return false;
+	struct bytes start = bytes_of(text.data, 2);
+
+	/* Without a byte order mark, half of the first ASCII character is NUL, or 0x01 after file_read(). */
+	return field_is(start, "\xff\xfe") || field_is(start, "\xfe\xff") ||
+	       (start.data[0] <= 1) != (start.data[1] <= 1);
+}
+
+bool lines_next_raw(struct lines *lines, struct bytes *out)
+{
+	const char *start = lines->at, *end = start;
+	size_t mark = strlen(BYTE_ORDER_MARK);
+
+	if (start == lines->end)
+		return false;
+	while (end < lines->end && *end != '\n' && *end != '\r')
+		end++;
+	lines->at = end;
+	if (lines->at < lines->end && *lines->at == '\r')
+		lines->at++;
+	if (lines->at < lines->end && *lines->at == '\n')
+		lines->at++;
+	lines->number++;
+	/* Files that were joined with cat(1) have a mark at the start of each part. */
+	if ((size_t)(end - start) >= mark && memcmp(start, BYTE_ORDER_MARK, mark) == 0)
+		start += mark;
+	*out = bytes_of(start, (size_t)(end - start));
+	return true;
+}
+
 bool lines_next(struct lines *lines, struct line *out)
 {
-	while (lines->at < lines->end) {
-		const char *start = lines->at, *end = find(start, lines->end, '\n');
+	struct bytes raw;
 
-		lines->at = end < lines->end ? end + 1 : end;
-		lines->number++;
-		line_split(start, find(start, end, '#'), out);
+	while (lines_next_raw(lines, &raw)) {
+		const char *start = (const char *)raw.data;
+
+		line_split(start, find(start, start + raw.length, '#'), out);
 		if (out->count > 0)
 			return true;
 	}

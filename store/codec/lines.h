@@ -3,7 +3,8 @@
  * A tokenizer for line-based text such as the configuration files, key lines and the milter's table. No I/O;
  * all results are views into the input.
  *
- * Spaces, tabs and carriage returns separate fields. There is no quoting.
+ * A line ends with LF, CR LF or CR, and may begin with a byte order mark. Spaces and tabs separate fields.
+ * There is no quoting.
  */
 #pragma once
 
@@ -27,13 +28,20 @@ struct line {
 /* Returns an iterator at the start of `text`, which is borrowed. */
 struct lines lines_of(struct bytes text);
 
+/* Returns true if `text` is in UTF-16, which cannot be read. Check this in a file that people write. */
+bool lines_are_utf16(struct bytes text);
+
+/* Returns the next line in `out`, even if it is empty or a comment, without its line end. False at the end.
+ */
+bool lines_next_raw(struct lines *lines, struct bytes *out);
+
 /* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */
 bool lines_next(struct lines *lines, struct line *out);
 
-/* Removes the first line from `text` and returns it without its line feed. */
+/* Removes the first line from `text` and returns it without its line feed. Only LF ends this line. */
 struct bytes line_take(struct bytes *text);
 
-/* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character. */
+/* Splits the text from `at` up to `end` into fields. Here, "#" is an ordinary character, and CR a blank. */
 void line_split(const char *at, const char *end, struct line *out);
 
 /* Returns true if the field equals `text`. */

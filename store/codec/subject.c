@@ -6,8 +6,10 @@
 #include <strings.h>
 
 #include <sodium.h>
+#include <unistr.h>
 
 #include "proto/util/buffer.h"
+#include "store/codec/unicode.h"
 
 enum { FIELD_SIZE = 1024, CHARSET_SIZE = 41 };
 
@@ -56,13 +58,12 @@ static void append_as_utf8(struct buffer *out, const char *charset, struct bytes
 	bool is_latin1 = strcasecmp(charset, "iso-8859-1") == 0 || strcasecmp(charset, "windows-1252") == 0;
 
 	for (size_t i = 0; i < text.length; i++) {
-		uint8_t byte = text.data[i];
+		uint8_t byte = text.data[i], encoded[2];
 
 		if (byte < 0x80 || is_utf8)
 			buffer_append(out, &byte, 1);
 		else if (is_latin1)
-			buffer_append(out,
-			        (uint8_t[]){(uint8_t)(0xc0 | byte >> 6), (uint8_t)(0x80 | (byte & 0x3f))}, 2);
+			buffer_append(out, encoded, (size_t)u8_uctomb(encoded, byte, sizeof encoded));
 		else
 			buffer_append(out, "?", 1);
 	}
@@ -104,31 +105,6 @@ static void decode_field(const char *text, struct buffer *out)
 	}
 }
 
-/* Returns the length of the UTF-8 character that begins `text`, if it is valid and visible; else 0. */
-static size_t visible_length(struct bytes text)
-{
-	static const uint32_t least[] = {
-	        [2] = 0xa0, [3] = 0x800, [4] = 0x10000}; /* excludes C1 controls and overlong forms */
-	uint8_t first = text.data[0];
-	size_t length = 2U + (first >= 0xe0) + (first >= 0xf0);
-	uint32_t code = first & (0x7fU >> length);
-
-	if (first < 0xc0 || first > 0xf4)
-		return first >= ' ' && first <= '~';
-	for (size_t i = 1; i < length; i++) {
-		if (i >= text.length || (text.data[i] & 0xc0) != 0x80)
-			return 0;
-		code = code << 6 | (text.data[i] & 0x3fU);
-	}
-	if (code < least[length] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
-		return 0;
-	/* Reject line separators and bidirectional controls. */
-	if (code == 0x61c || (code >= 0x200b && code <= 0x200f) || (code >= 0x2028 && code <= 0x202e) ||
-	        (code >= 0x2060 && code <= 0x206f))
-		return 0;
-	return length;
-}
-
 void subject_extract(struct bytes start, char out[SUBJECT_SIZE])
 {
 	char field[FIELD_SIZE];
@@ -137,15 +113,13 @@ void subject_extract(struct bytes start, char out[SUBJECT_SIZE])
 
 	find_field(start, field);
 	decode_field(field, &decoded);
-	for (size_t at = 0; at < decoded.length;) {
-		size_t visible = visible_length(bytes_of(decoded.data + at, decoded.length - at));
-		struct bytes shown = visible > 0 ? bytes_of(decoded.data + at, visible) : text_bytes("?");
+	for (struct bytes rest = buffer_bytes(&decoded); rest.length > 0;) {
+		struct bytes shown = unicode_shown(unicode_take(&rest));
 
 		if (written + shown.length >= SUBJECT_SIZE)
 			break;
 		memcpy(out + written, shown.data, shown.length);
 		written += shown.length;
-		at += shown.length;
 	}
 	out[written] = '\0';
 	buffer_fini(&decoded);

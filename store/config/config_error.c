@@ -79,6 +79,7 @@ static const struct description {
         [CONFIG_INVISIBLE_CHARACTER] = {"invisible_character",
                 N_("the line contains an invisible character or a curly quote"),
                 N_("Delete the line and retype it.")},
+        [CONFIG_UTF16] = {"utf16", N_("the file is encoded in UTF-16"), N_("Save the file as UTF-8.")},
 
         [CONFIG_UNKNOWN_SETTING] = {"unknown_setting", N_("unknown setting \"%s\""),
                 N_("See meshd.conf(5) for the available settings.")},

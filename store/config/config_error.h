@@ -27,6 +27,7 @@ enum config_error_code {
 	CONFIG_UNREADABLE,  /* detail: errno */
 	CONFIG_PUNCTUATION, /* subject: the character */
 	CONFIG_INVISIBLE_CHARACTER,
+	CONFIG_UTF16,
 
 	CONFIG_UNKNOWN_SETTING,    /* subject: the setting */
 	CONFIG_MISSPELLED_SETTING, /* subject: the setting; other: the suggested spelling */

@@ -3,34 +3,18 @@
 
 #include <sodium.h>
 
+#include "store/codec/unicode.h"
+
 enum {
 	SUBJECT_BYTES_MAX = 300,
 	ENCODED_WORD_BYTES = 39, /* 52 in base64; with "Subject: " and delimiters, 73 of 76 columns */
 	/* Body lines are split here, safely below the limit of 998 (RFC 5322 2.1.1). */
 	LINE_BYTES_MAX = 990,
-	UTF8_BYTES_MAX = 4,
 };
-
-static bool is_utf8_continuation(uint8_t byte)
-{
-	return (byte & 0xc0) == 0x80;
-}
 
 static bool is_control(uint8_t byte)
 {
 	return byte < ' ' || byte == 0x7f;
-}
-
-/* Returns the length of the longest prefix, up to `max` bytes, that does not split a UTF-8 sequence. */
-static size_t cut_length(struct bytes text, size_t max)
-{
-	size_t length = max;
-
-	if (text.length <= max)
-		return text.length;
-	while (length > max - UTF8_BYTES_MAX && is_utf8_continuation(text.data[length]))
-		length--;
-	return length;
 }
 
 static bool is_plain(struct bytes text)
@@ -45,7 +29,7 @@ static bool is_plain(struct bytes text)
 /* Writes the subject verbatim or as RFC 2047 encoded-words, one per line. */
 static void put_subject(struct buffer *w, struct bytes subject)
 {
-	subject.length = cut_length(subject, SUBJECT_BYTES_MAX);
+	subject.length = unicode_prefix_length(subject, SUBJECT_BYTES_MAX);
 	buffer_append_texts(w, "Subject:");
 	if (is_plain(subject)) {
 		buffer_printf(w, " %.*s\r\n", (int)subject.length, (const char *)subject.data);
@@ -53,7 +37,7 @@ static void put_subject(struct buffer *w, struct bytes subject)
 	}
 	while (subject.length > 0) {
 		char base64[sodium_base64_ENCODED_LEN(ENCODED_WORD_BYTES, sodium_base64_VARIANT_ORIGINAL)];
-		size_t length = cut_length(subject, ENCODED_WORD_BYTES);
+		size_t length = unicode_prefix_length(subject, ENCODED_WORD_BYTES);
 
 		sodium_bin2base64(
 		        base64, sizeof base64, subject.data, length, sodium_base64_VARIANT_ORIGINAL);
@@ -92,7 +76,7 @@ static void put_body(struct buffer *w, struct bytes body, bool allows_8bit)
 		        bytes_of(body.data, newline != NULL ? (size_t)(newline - body.data) : body.length);
 		size_t used;
 
-		line.length = cut_length(line, LINE_BYTES_MAX);
+		line.length = unicode_prefix_length(line, LINE_BYTES_MAX);
 		put_line(w, line, allows_8bit);
 		used = line.data + line.length == newline ? line.length + 1 : line.length;
 		body = bytes_of(body.data + used, body.length - used);

@@ -21,6 +21,33 @@ static void skips_blank_lines_and_comments_but_counts_them(void **state)
 	assert_false(lines_next(&none, &line));
 }
 
+static void reads_any_line_end_and_skips_byte_order_marks(void **state)
+{
+	struct lines lines = lines_of(text_bytes("\ufeffa # comment\rb\r\nc\n\ufeffd\r"));
+	struct line line;
+
+	(void)state;
+	for (unsigned number = 1; number <= 4; number++) {
+		assert_true(lines_next(&lines, &line));
+		assert_int_equal(lines.number, number);
+		assert_int_equal(line.count, 1);
+		assert_true(field_is(line.fields[0], (char[]){"abcd"[number - 1], '\0'}));
+	}
+	assert_false(lines_next(&lines, &line));
+}
+
+static void recognizes_utf16_with_or_without_a_byte_order_mark(void **state)
+{
+	static const char *const utf16[] = {"\xff\xfe#\1", "\xfe\xff\1#", "#\1 \1", "\1#\1 "};
+	static const char *const others[] = {"", "#", "# a", "\ufeff#", "\xf1u", "\1\1\1\1"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(utf16); i++)
+		assert_true(lines_are_utf16(text_bytes(utf16[i])));
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++)
+		assert_false(lines_are_utf16(text_bytes(others[i])));
+}
+
 static void the_last_field_takes_the_rest_of_a_long_line(void **state)
 {
 	static const char text[] = "1 2 3 4 5 6 7 8 9 10 11 12 # 14";
@@ -58,5 +85,7 @@ static void hex_must_have_exact_length(void **state)
 	assert_false(field_hex(text_bytes("0axx"), bytes, 2));
 }
 
-UNIT_MAIN(T(skips_blank_lines_and_comments_but_counts_them), T(the_last_field_takes_the_rest_of_a_long_line),
-        T(number_must_be_plain_decimal_and_in_range), T(hex_must_have_exact_length))
+UNIT_MAIN(T(skips_blank_lines_and_comments_but_counts_them), T(reads_any_line_end_and_skips_byte_order_marks),
+        T(recognizes_utf16_with_or_without_a_byte_order_mark),
+        T(the_last_field_takes_the_rest_of_a_long_line), T(number_must_be_plain_decimal_and_in_range),
+        T(hex_must_have_exact_length))

@@ -59,17 +59,19 @@ static void replaces_terminal_and_bidi_control_characters(void **state)
 {
 	static const char *const visible[] = {"a ~", "\xc2\xa0", "\xe0\xa0\x80", "\xed\x9f\xbf",
 	        "\xee\x80\x80", "\xf0\x90\x80\x80", "\xf4\x8f\xbf\xbf", "\xe2\x80\x8a", "\xe2\x80\x90",
-	        "\xe2\x80\xa7", "\xe2\x80\xaf", "\xe2\x81\x9f", "\xe2\x81\xb0"};
+	        "\xe2\x80\xa7", "\xe2\x80\xaf", "\xe2\x81\x9f", "\xe2\x81\xb0", "\u2764\ufe0f"};
 	static const char *const hidden[] = {"\x1b", "\x7f", "\x9b", "\xc2\x9b", "\xc0\xaf", "\xe0\x9f\xbf",
 	        "\xed\xa0\x80", "\xed\xbf\xbf", "\xf4\x90\x80\x80", "\xf9\x80\x80\x80", "\xe2\x82",
 	        "\xd8\x9c", "\xe2\x80\x8b", "\xe2\x80\x8f", "\xe2\x80\xa8", "\xe2\x80\xae", "\xe2\x81\xa0",
-	        "\xe2\x81\xaf"};
+	        "\xe2\x81\xaf", "\ufeff", "\u00ad", "\u3164", "\U000e0041"};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof visible / sizeof *visible; i++)
 		assert_string_equal(shown(visible[i]), visible[i]);
-	for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++)
-		assert_int_equal(strspn(shown(hidden[i]), "?"), strlen(hidden[i]));
+	for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) {
+		assert_int_equal(shown(hidden[i])[0], '?');
+		assert_int_equal(strspn(shown(hidden[i]), "?"), strlen(shown(hidden[i])));
+	}
 	assert_string_equal(shown("\xc3z =?utf-8?Q?=0A?="), "?z ?");
 }
 
