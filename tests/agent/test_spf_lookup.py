@@ -2,13 +2,12 @@
 """Checking an SPF record for our exits and suggesting a corrected one, against scripted name servers."""
 
 import dns.flags
-import dns.rdatatype
 import pytest
 
-from tests.agent.dns_rig import DOMAIN, configure, failing, host
-from tests.agent.scripted_dns import ONE, RESOLVER
+from tests.agent.dns_rig import DOMAIN, POOL, configure, failing, host, refusing
+from tests.agent.scripted_dns import ONE, RESOLVER, ROOT, Zone
 
-pytestmark = [pytest.mark.namespaces(seconds=3), pytest.mark.usefixtures("net")]
+pytestmark = [pytest.mark.namespaces(seconds=8), pytest.mark.usefixtures("net")]
 
 EXIT, EXIT6 = "203.0.113.77", "2001:db8::77"
 LABEL = "kx4t7m2qv5wd3ayz"
@@ -30,14 +29,18 @@ typo TXT "v=spf1 ipv4:{EXIT} -all"
 lan A 192.168.1.2
 {KEY16} A 203.0.113.78
 loop TXT "v=spf1 include:loop.{DOMAIN}"
+late-typo TXT "v=spf1 ip4:{EXIT} ipv6:{EXIT6} -all"
+not-mx TXT "v=spf1 -mx:{DOMAIN} +all"
+theirs MX 10 vps
 """
+DEAD = "a:old1.%{d} a:old2.%{d}"  # as many void lookups as receivers allow
 
 
 @pytest.fixture
 def look_up(net, job):
-    def run(*records, senders=({"address": EXIT},), **request):
-        configure()
-        host(net, {ONE: OTHERS + "".join(f'@ 77 TXT "{record}"\n' for record in records)})
+    def run(*records, senders=({"address": EXIT},), mx="@ MX 10 vps", settings="", **request):
+        configure(settings)
+        host(net, {ONE: f"{OTHERS}{mx}\n" + "".join(f'@ 77 TXT "{record}"\n' for record in records)})
         return job("spf-lookup", domain=DOMAIN, senders=list(senders), **request)
 
     return run
@@ -60,6 +63,11 @@ def look_up(net, job):
         "redirect=yes.%{d}",
         f"a:far.{DOMAIN}/30 -all",
         f"a:vps.{DOMAIN}//64 -all",
+        f"{DEAD} ip4:{EXIT} -all",
+        f"{DEAD} exists:%{{i}}._spf.%{{d}} -all",
+        f"ip4:{EXIT} {DEAD} a:old3.%{{d}} include:typo.%{{d}} -mx -all",
+        f"include:not-mx.%{{d}} ptr ip4:{EXIT} -all",
+        f"ip4:{EXIT} exists:%{{l1r+-}}.1/86400.%%%_.%{{d2}} ra=postmaster all=x",
     ],
 )
 def test_suggests_no_change_if_record_lists_exit(look_up, terms):
@@ -81,6 +89,9 @@ def test_suggests_no_change_if_record_lists_exit(look_up, terms):
         f"include:loop.{DOMAIN} +all",
         f"redirect=no.{DOMAIN}",
         " ".join(f"mx:{number}.{DOMAIN}" for number in range(10)) + f" a:vps.{DOMAIN}",
+        "redirect=late-typo.%{d}",
+        "include:late-typo.%{d} -all",
+        f"include=yes.{DOMAIN} a=vps.{DOMAIN} all=x",
     ],
 )
 def test_prepends_unlisted_exit_to_existing_record(look_up, terms):
@@ -90,14 +101,58 @@ def test_prepends_unlisted_exit_to_existing_record(look_up, terms):
 
 
 @pytest.mark.parametrize(
+    "terms",
+    [
+        f"{DEAD} a:old3.%{{d}}",
+        f"{DEAD} mx:none.%{{d}}",
+        f"{DEAD} exists:%{{l}}.%{{d}}",
+        "include:typo.%{d}",
+        "include:%{l}.%{d}",
+        "-mx",
+        "~mx",
+        "?mx",
+        "-include:ours.%{d}",
+        "-ptr",
+        f"-a:{LABEL}.{DOMAIN}",
+    ],
+)
+def test_moves_the_exit_before_terms_that_may_keep_it_from_passing(look_up, terms):
+    """SPEC 9.11"""
+    found = look_up(f"v=spf1 {terms} ip4:{EXIT} -all", own_label=LABEL)
+    assert not passes(found) and not is_rejected(found)
+    assert found["wanted"] == f"v=spf1 ip4:{EXIT} {terms} -all"
+    assert passes(look_up(found["wanted"], own_label=LABEL))
+
+
+def test_an_earlier_mx_that_cannot_match_is_harmless(look_up):
+    assert passes(look_up(f"v=spf1 -mx ip4:{EXIT} -all", mx="@ MX 10 far"))
+
+
+@pytest.mark.parametrize("count", [10, 11])
+def test_mx_allows_ten_hosts(look_up, count):
+    mx = "".join(f"@ MX 10 mx{number}\nmx{number} A 203.0.113.78\n" for number in range(count))
+    assert passes(look_up(f"v=spf1 mx ip4:{EXIT} -all", mx=mx)) == (count == 10)
+
+
+@pytest.mark.parametrize(
     "term",
     "ipv4:192.0.2.1 ip4:nonsense ip4:192.0.2.1/33 ip4:2001:db8::1 ip6:192.0.2.1 192.0.2.1 a:192.0.2.1 mx, "
-    "include: include redirect:x.example -all; all:x".split(),
+    "include: include redirect:x.example -all; all:x a/33 mx/ a//129 ip4:192.0.2.1/24//64 ptr/24 "
+    f"include:x.example/24 exp= -exp=x.example 1x=y a:%{{x}}.example x=% exists:%{{i}}x include:{DOMAIN}".split(),
 )
 def test_invalid_term_is_named_and_not_copied(look_up, term):
     found = look_up(f"v=spf1 ip4:{EXIT} {term} ~all")
     assert found["error"] == f"invalid term: {term}"
     assert not found["senders"][0].get("is_listed") and found["wanted"] == found["unchanged"] == ""
+
+
+def test_a_second_redirect_is_invalid(look_up):
+    found = look_up(f"v=spf1 ip4:{EXIT} redirect=yes.{DOMAIN} redirect=no.{DOMAIN}")
+    assert found["error"] == f"invalid term: redirect=yes.{DOMAIN}" and not passes(found)
+
+
+def passes(found):
+    return found["senders"][0].get("is_listed", False)
 
 
 def is_rejected(found):
@@ -152,13 +207,74 @@ def test_an_uncertain_or_soft_result_is_not_a_hard_fail(look_up, terms):
     assert not is_rejected(look_up(f"v=spf1 {terms}"))
 
 
-def test_the_resolvers_local_data_gives_no_hard_fail(net, look_up):
+MOVED = "v=spf1 ip4:203.0.113.78 a mx -all"
+OWN_MX = f"@ MX 10 {KEY16}"
+DNS_COMMAND = "dns_command /bin/true"
+
+
+@pytest.mark.parametrize(
+    "mx, settings",
+    [
+        ("@ MX 10 far", ""),
+        ("@ MX 10 far", DNS_COMMAND),
+        (OWN_MX, ""),
+        (f"{OWN_MX}\n@ MX 20 alias\nalias CNAME far", ""),
+        ("@ MX 0 .", ""),
+    ],
+)
+def test_mx_hosts_without_the_exit_give_a_hard_fail(look_up, mx, settings):
+    """SPEC 9.11"""
+    assert is_rejected(look_up(MOVED, mx=mx, settings=settings, own_label=KEY16))
+
+
+@pytest.mark.parametrize(
+    "mx, settings",
+    [
+        ("@ MX 10 far\n@ MX 20 vps", ""),
+        ("@ MX 10 alias\nalias CNAME vps", ""),
+        (OWN_MX, DNS_COMMAND),
+        (f"@ MX 10 alias\nalias CNAME {KEY16}", DNS_COMMAND),
+        (f"@ MX 10 {KEY16}.{POOL}.", ""),
+        (f"@ MX 10 ana.{POOL}.", ""),
+        (f"@ MX 10 {KEY16}.other\n{KEY16}.other A 203.0.113.78", ""),
+    ],
+)
+def test_mx_hosts_that_have_or_may_get_the_exit_neither_list_nor_reject_it(net, look_up, mx, settings):
+    """SPEC 9.11"""
+    net.cache = [Zone(POOL, f"{KEY16} A 203.0.113.78\nana A 203.0.113.78")]
+    found = look_up(MOVED, mx=mx, settings=settings, own_label=KEY16)
+    assert not passes(found) and not is_rejected(found)
+
+
+@pytest.mark.parametrize("servers", [[ONE], [ONE, RESOLVER]])
+@pytest.mark.parametrize("kind", ["MX", "A"])
+def test_mx_is_a_doubt_unless_the_name_servers_answer(net, look_up, servers, kind):
+    net.tamper = dict.fromkeys(servers, failing(kind))
+    found = look_up("v=spf1 mx -all", mx="@ MX 10 far")
+    assert not passes(found) and not is_rejected(found)
+
+
+def test_mx_applies_its_prefix_length(look_up):
+    assert not is_rejected(look_up("v=spf1 mx/30 -all", mx="@ MX 10 far"))
+    assert is_rejected(look_up("v=spf1 mx/31//1 -all", mx="@ MX 10 far"))
+
+
+@pytest.mark.parametrize("term", ["a:far.%{d}", "include:no.%{d}"])
+def test_the_resolvers_local_data_gives_no_hard_fail_unless_confirmed(net, look_up, term):
     def from_hosts_file(response, is_tcp):
-        if response.question[0].rdtype == dns.rdatatype.A:
+        if response.question[0].name.labels[0] in (b"far", b"no"):
             response.flags |= dns.flags.AA
 
     net.tamper[RESOLVER] = from_hosts_file
-    assert not is_rejected(look_up("v=spf1 a:far.%{d} -all"))
+    assert is_rejected(look_up(f"v=spf1 {term} -all"))
+    net.tamper[ROOT] = refusing  # port 53 is intercepted
+    assert not is_rejected(look_up(f"v=spf1 {term} -all"))
+
+
+@pytest.mark.parametrize("address", ["203.0.113.78", "0.0.0.0"])
+def test_name_servers_overrule_a_filtering_resolver(net, look_up, address):
+    net.cache = [Zone(DOMAIN, f"vps A {address}")]
+    assert passes(look_up("v=spf1 a:vps.%{d} -all"))
 
 
 @pytest.mark.parametrize("records", [(), ("v=spf1 -all", "v=spf1 ip4:192.0.2.1 -all")])
@@ -254,9 +370,14 @@ def test_suggests_pool_include_for_dynamic_address(look_up, include, term):
     assert found["wanted"] == f"v=spf1 {term} ip4:203.0.113.8 ip4:203.0.113.9 -all"
 
 
-def test_failed_address_lookup_does_not_mean_unlisted(net, look_up):
-    net.tamper[RESOLVER] = failing("A")
-    assert look_up(f"v=spf1 a:vps.{DOMAIN} -all") == "SERVFAIL\n"
+@pytest.mark.parametrize(
+    "term, kind, name",
+    [("a:vps.%{d}", "A", "vps"), ("include:yes.%{d}", "TXT", "yes"), ("include:relays.%{d}", "A", LABEL)],
+)
+def test_failed_lookup_is_named_and_does_not_mean_unlisted(net, look_up, term, kind, name):
+    net.tamper[RESOLVER] = failing(kind)
+    assert look_up(f"v=spf1 {term} ip4:{EXIT} -all") == f"{name}.{DOMAIN}: SERVFAIL\n"
+    assert passes(look_up(f"v=spf1 ip4:{EXIT} {term} -all"))
 
 
 @pytest.mark.parametrize(
