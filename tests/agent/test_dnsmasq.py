@@ -88,6 +88,14 @@ def test_plain_resolver_suffices_if_port_53_is_intercepted(net, look_up, term):
         assert verdicts(look_up(term)) == [["is_listed"], ["is_rejected"]]
 
 
+def test_hidden_record_is_not_reported_as_missing_while_the_name_servers_fail(net, look_up):
+    net.tamper[ONE] = failing("TXT")
+    with dnsmasq(LOCAL_DOMAIN):
+        assert look_up(f"ip4:{EXIT}") == f"{DOMAIN}: SERVFAIL\n"
+    with dnsmasq(FORWARDING):
+        assert verdicts(look_up(f"ip4:{EXIT}")) == [["is_listed"], ["is_rejected"]]
+
+
 def test_relay_takes_no_empty_mx_from_its_resolver(net, job):
     """An empty MX set would withdraw the route, whereas a failed lookup changes nothing."""
     host(net, {ONE: RECORDS})

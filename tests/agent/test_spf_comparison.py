@@ -40,10 +40,12 @@ null MX 0 .
 )
 NAMES = "vps vps far far six alias alias-mx null many none none broken %{l} %{i}.list".split()
 LENGTHS = [""] * 6 + ["/24", "/31", "//64", "/30//120"]
-MISTAKES = f"""ipv6:{EXITS[3]} ip4:{EXITS[0]}/33 ip4:{EXITS[0]}/24//64 ip4={EXITS[0]} ip4:203.0.113.077 a/33 mx//129
-a/024 mx, a:vps a:{EXITS[0]} include include=vps.{DOMAIN} include:vps.{DOMAIN}/24 include:%{{d}} all:x all=x all/8
-exists exists:%{{x}}.{DOMAIN} exists:%(i).{DOMAIN} exists:%{{i}}x ptr/24 exp= exp=%{{c}}.{DOMAIN} x=% =x
--redirect=vps.{DOMAIN} redirect:vps.{DOMAIN} redirect=vps --all v=spf1""".split()
+MISTAKES = f"""
+ipv6:{EXITS[3]} ip4:{EXITS[0]}/33 ip4:{EXITS[0]}/24//64 ip4={EXITS[0]} ip4:203.0.113.077 a/33 mx//129
+a/024 mx, a:vps a:{EXITS[0]} include include=vps.{DOMAIN} include:vps.{DOMAIN}/24 include:%{{d}} all:x
+all=x all/8 exists exists:%{{x}}.{DOMAIN} exists:%(i).{DOMAIN} exists:%{{i}}x ptr/24 exp=
+exp=%{{c}}.{DOMAIN} x=% =x -redirect=vps.{DOMAIN} redirect:vps.{DOMAIN} redirect=vps --all v=spf1
+""".split()
 
 
 def random_record(rng):

@@ -138,7 +138,8 @@ def test_mx_allows_ten_hosts(look_up, count):
     "term",
     "ipv4:192.0.2.1 ip4:nonsense ip4:192.0.2.1/33 ip4:2001:db8::1 ip6:192.0.2.1 192.0.2.1 a:192.0.2.1 mx, "
     "include: include redirect:x.example -all; all:x a/33 mx/ a//129 ip4:192.0.2.1/24//64 ptr/24 "
-    f"include:x.example/24 exp= -exp=x.example 1x=y a:%{{x}}.example x=% exists:%{{i}}x include:{DOMAIN}".split(),
+    f"include:x.example/24 exp= -exp=x.example 1x=y a:%{{x}}.example x=% "
+    f"exists:%{{i}}x include:{DOMAIN}".split(),
 )
 def test_invalid_term_is_named_and_not_copied(look_up, term):
     found = look_up(f"v=spf1 ip4:{EXIT} {term} ~all")

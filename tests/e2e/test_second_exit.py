@@ -94,7 +94,7 @@ def test_an_exit_that_only_mx_lists_still_gets_mail(community):
 
 def test_mail_waits_from_the_move_of_the_only_exit_until_the_old_record_expires(community):
     luz, ana = community["luz"], community["ana"]
-    publish(community, f"ip4:{ana.public} -all")
+    publish(community, f"ip4:{ana.public} a mx -all")
     community.check("luz")
     add_address(ana, "wan", NEW_ADDRESS)
     ana.sh(f"meshctl config set public_address {NEW_ADDRESS} && meshctl relay-config")

@@ -32,12 +32,16 @@ bool spf_has_private_address(const struct spf_queries *queries, const ldns_pkt *
 	return false;
 }
 
-/* Leaves `answer` unchanged unless a name server itself responds. */
+/* Replaces the response only if a name server itself responds. */
 static void ask_name_servers(struct spf_queries *queries, struct spf_answer *answer)
 {
 	ldns_pkt *response = dns_query_uncached(&queries->name_servers, answer->name, answer->type);
 
-	if (response == NULL || dns_is_from_resolver(response)) {
+	if (response == NULL) {
+		answer->error = reason_about(answer->name, queries->name_servers.error);
+		return;
+	}
+	if (dns_is_from_resolver(response)) {
 		ldns_pkt_free(response);
 		return;
 	}

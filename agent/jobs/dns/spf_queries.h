@@ -25,7 +25,7 @@ struct spf_answer {
 	bool wants_name_server;
 	ldns_pkt *response; /* owned by struct spf_queries; NULL if the query failed */
 	enum spf_source source;
-	struct reason error; /* if it failed: why, and for which name */
+	struct reason error; /* with the name; also set if only the name servers failed */
 };
 
 struct spf_queries {
@@ -43,5 +43,5 @@ void spf_queries_fini(struct spf_queries *queries);
 struct spf_answer spf_query(
         struct spf_queries *queries, const char *name, ldns_rr_type type, bool wants_name_server);
 
-/* Returns true if `response` has an address that no receiver could get mail from. */
+/* Returns true if `response` has an address that is not public. */
 bool spf_has_private_address(const struct spf_queries *queries, const ldns_pkt *response);
