@@ -18,46 +18,88 @@ enum {
 	HOUR_S = 3600,
 	DAY_S = 86400,
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* rotate after about 100,000 lines */
+	/* Listing blocks the ingress, so pause a second for this many messages, which take 0.1 s to list. */
+	LISTED_PER_PAUSE_S = 5000,
 };
 
 static void index_message(void *context, struct quarantine_envelope envelope, bool has_content)
 {
 	const struct message_record *first = &envelope.records[0];
 
-	quarantine_index_add(context, first->id, first->time_s, &first->client, has_content ? first->size : 0,
-	        envelope.count);
-}
-
-static void enforce_limits(struct ingress *ingress)
-{
-	const struct settings *settings = ingress->settings;
-	struct quarantine_limits limits = {settings->quarantine_days, settings->quarantine_mib};
-	struct quarantine_index *index = &ingress->quarantine;
-	struct ingress_status *status = &ingress->status;
-	char id[QUARANTINE_ID_SIZE];
-	enum eviction what;
-
-	while ((what = quarantine_index_evict(index, limits, time(NULL), id)) != EVICT_NOTHING)
-		quarantine_delete(&ingress->paths, id, what);
-	ingress->quarantine_stamp = quarantine_stamp(&ingress->paths);
-	ingress->is_status_dirty |=
-	        status->quarantine_count != index->count || status->quarantine_bytes != index->bytes;
-	status->quarantine_count = index->count;
-	status->quarantine_bytes = index->bytes;
-	status->quarantine_newest_s = index->count > 0 ? index->items[index->count - 1].time_s : 0;
+	quarantine_index_add(
+	        context, first->id, first->time_s, has_content ? first->size : 0, envelope.count);
 }
 
 static void reindex_if_changed(struct ingress *ingress)
 {
 	struct quarantine_index index = {.count = 0};
+	uint64_t stamp =
+	        quarantine_stamp(&ingress->paths); /* before listing: meshctl may still be deleting */
 
-	if (!ingress->is_index_stale && ingress->quarantine_stamp == quarantine_stamp(&ingress->paths))
+	ingress->is_index_stale |= ingress->quarantine_stamp != stamp;
+	if (!ingress->is_index_stale || ingress_now_ms(ingress) < ingress->reindex_ms)
 		return;
-	ingress->is_index_stale = !quarantine_list(&ingress->paths, index_message, &index) && errno != ENOENT;
-	if (ingress->is_index_stale)
+	if (!quarantine_list(&ingress->paths, index_message, &index) && errno != ENOENT)
 		return;
 	quarantine_index_fini(&ingress->quarantine);
 	ingress->quarantine = index;
+	ingress->quarantine_stamp = stamp;
+	ingress->is_index_stale = false;
+	ingress->reindex_ms = ingress_now_ms(ingress) + (int64_t)(index.count / LISTED_PER_PAUSE_S) * 1000;
+}
+
+static void expire_message(struct ingress *ingress, const char *id)
+{
+	struct quarantine_envelope envelope = quarantine_read_envelope(&ingress->paths, id);
+	bool is_deleted = envelope.count > 0 && quarantine_delete(&ingress->paths, id);
+
+	for (unsigned i = 0; i < envelope.count && is_deleted; i++) {
+		struct message_record *record = &envelope.records[i];
+
+		record->time_s = time(NULL);
+		snprintf(record->outcome, sizeof record->outcome, MESSAGE_EXPIRED);
+		records_log(ingress, record);
+	}
+	ingress->is_index_stale |= is_deleted;
+	free(envelope.records);
+}
+
+static void expire_old_messages(struct ingress *ingress)
+{
+	const struct quarantine_index *index = &ingress->quarantine;
+	unsigned count =
+	        quarantine_index_count_expired(index, ingress->settings->quarantine_days, time(NULL));
+
+	for (unsigned i = 0; i < count; i++)
+		expire_message(ingress, index->items[i].id);
+	if (count > 0)
+		reindex_if_changed(ingress);
+}
+
+static enum quarantine_limit limit_reached(const struct ingress *ingress)
+{
+	return quarantine_index_limit_reached(&ingress->quarantine, ingress->settings->quarantine_mib,
+	        quarantine_disk_space(&ingress->paths), ingress->status.quarantine_wanted_bytes);
+}
+
+static void update_status(struct ingress *ingress)
+{
+	const struct quarantine_index *index = &ingress->quarantine;
+	struct ingress_status *status = &ingress->status;
+	enum quarantine_limit limit = limit_reached(ingress);
+
+	/* Low disk space is the quarantine's problem only once it has turned a message away. */
+	if (limit == QUARANTINE_LIMIT_DISK && status->quarantine_wanted_bytes == 0)
+		limit = QUARANTINE_LIMIT_NONE;
+	if (limit == QUARANTINE_LIMIT_NONE)
+		status->quarantine_wanted_bytes = 0;
+	ingress->is_status_dirty |= status->quarantine_count != index->count ||
+	                            status->quarantine_bytes != index->bytes ||
+	                            status->quarantine_limit != limit;
+	status->quarantine_count = index->count;
+	status->quarantine_bytes = index->bytes;
+	status->quarantine_newest_s = index->count > 0 ? index->items[index->count - 1].time_s : 0;
+	status->quarantine_limit = limit;
 }
 
 static void write_summary(struct ingress *ingress)
@@ -100,10 +142,24 @@ static void drop_old_counts(struct ingress_status *status)
 void records_maintain(struct ingress *ingress)
 {
 	reindex_if_changed(ingress);
-	enforce_limits(ingress);
+	expire_old_messages(ingress);
+	update_status(ingress);
 	if (!ingress->is_index_stale && ingress->summary_stamp != ingress->quarantine_stamp)
 		write_summary(ingress);
 	drop_old_counts(&ingress->status);
+}
+
+bool records_request_room(struct ingress *ingress, uint64_t spooled_bytes)
+{
+	uint64_t *wanted_bytes = &ingress->status.quarantine_wanted_bytes;
+	uint64_t size = spooled_bytes > 0 ? spooled_bytes : QUARANTINE_BLOCK_BYTES;
+	enum quarantine_limit limit;
+
+	reindex_if_changed(ingress);
+	limit = limit_reached(ingress);
+	if (limit == QUARANTINE_LIMIT_DISK && *wanted_bytes < size)
+		*wanted_bytes = size;
+	return limit == QUARANTINE_LIMIT_NONE;
 }
 
 bool records_quarantine(
@@ -116,7 +172,8 @@ bool records_quarantine(
 		return false;
 	}
 	index_message(&ingress->quarantine, envelope, true);
-	enforce_limits(ingress);
+	ingress->quarantine_stamp = quarantine_stamp(&ingress->paths);
+	update_status(ingress);
 	return true;
 }
 

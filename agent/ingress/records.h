@@ -11,7 +11,13 @@
 /* Reindexes the quarantine if meshctl changed it, deletes expired messages and updates the summary. */
 void records_maintain(struct ingress *ingress);
 
-/* Quarantines a spooled message, evicting others if needed. Returns false if it could not be stored. */
+/*
+ * Returns true if the quarantine can take a message whose spool file has `spooled_bytes` so far. Otherwise
+ * the caller must defer the message, and the status reports the quarantine as full.
+ */
+bool records_request_room(struct ingress *ingress, uint64_t spooled_bytes);
+
+/* Quarantines a spooled message, even if the quarantine is full. Returns false if it could not be stored. */
 bool records_quarantine(
         struct ingress *ingress, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 

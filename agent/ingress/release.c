@@ -153,6 +153,8 @@ static bool deliver(struct ingress *ingress, const char *id, const struct envelo
 		if (result.code / 100 == 2)
 			puts("attached");
 	}
+	if (result.code == 0 && result.step < STEP_MAIL)
+		puts("no-reply");
 	return result.code / 100 == 2 || fail(reason_as_text(exchange_reason(&result)).text);
 }
 
@@ -176,11 +178,20 @@ static bool release_to(struct ingress *ingress, const struct message_record *rec
 	return is_delivered;
 }
 
-bool release_message(struct ingress *ingress, const char *id)
+static bool is_wanted(char *const *recipients, const char *recipient)
+{
+	for (char *const *wanted = recipients; *wanted != NULL; wanted++) {
+		if (strcmp(*wanted, recipient) == 0)
+			return true;
+	}
+	return recipients[0] == NULL;
+}
+
+bool release_message(struct ingress *ingress, const char *id, char *const *recipients)
 {
 	struct quarantine_envelope envelope = {.count = 0};
 	unsigned count;
-	bool is_stored;
+	bool is_stored, has_failed = false;
 
 	if (quarantine_id_is_valid(id))
 		envelope = quarantine_read_envelope(&ingress->paths, id);
@@ -190,19 +201,23 @@ bool release_message(struct ingress *ingress, const char *id)
 	if (upstream_is_local(ingress->settings))
 		address_finder_run(ingress, UPSTREAM_IPV4);
 
-	/* Keep only the failed recipients in the envelope. */
+	/* Remove the recipients who get the message from the envelope. */
 	count = envelope.count;
 	envelope.count = 0;
 	for (unsigned i = 0; i < count; i++) {
-		if (!release_to(ingress, &envelope.records[i]))
+		bool is_selected = is_wanted(recipients, envelope.records[i].recipient);
+		bool is_released = is_selected && release_to(ingress, &envelope.records[i]);
+
+		has_failed |= is_selected && !is_released;
+		if (!is_released)
 			envelope.records[envelope.count++] = envelope.records[i];
 	}
 	if (envelope.count == 0)
-		is_stored = quarantine_delete(&ingress->paths, id, EVICT_ALL);
+		is_stored = quarantine_delete(&ingress->paths, id);
 	else
 		is_stored = envelope.count == count || quarantine_write_envelope(&ingress->paths, envelope);
 	if (!is_stored)
 		fail(strerror(errno));
 	free(envelope.records);
-	return is_stored && envelope.count == 0;
+	return is_stored && !has_failed;
 }

@@ -14,16 +14,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/common/cli.h"
+#include "cli/commands/quarantine_selection.h"
 #include "cli/render/age.h"
 #include "cli/render/render.h"
 #include "proto/util/alloc.h"
+#include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/os/file.h"
 #include "store/os/process.h"
-#include "store/state/quarantine.h"
 
-enum { PIECE_SIZE = 4096, ID_PART_MIN = 4 };
+enum { PIECE_SIZE = 4096 };
 
 enum exit_status become_ingress_user(const struct cli *cli)
 {
@@ -40,10 +40,26 @@ enum exit_status become_ingress_user(const struct cli *cli)
 	return EXIT_OK;
 }
 
+unsigned count_quarantined(const struct cli *cli)
+{
+	struct quarantine_ids ids = {.count = 0};
+	struct stat directory;
+	uid_t user = geteuid();
+
+	/* The caller still needs root, so this gives it up only to read the names in one directory. */
+	if (lstat(cli->paths.ingress, &directory) != 0 || seteuid(directory.st_uid) != 0)
+		return 0;
+	quarantine_read_ids(&cli->paths, &ids);
+	INVARIANT(seteuid(user) == 0);
+	free(ids.list);
+	return ids.count;
+}
+
 /* --- list --- */
 
 struct listing {
 	const struct paths *paths;
+	const struct quarantine_filter *filter;
 	unsigned count;
 	json_t *entries; /* only used with --json */
 };
@@ -61,6 +77,8 @@ static void print_entry(void *context, struct quarantine_envelope envelope, bool
 	struct listing *listing = context;
 	char subject[SUBJECT_SIZE];
 
+	if (!quarantine_filter_selects(listing->filter, envelope))
+		return;
 	listing->count++;
 	quarantine_read_subject(listing->paths, record->id, subject);
 	print(_("%s  %s ago, from %s via %s\n"), record->id, age_text(time(NULL) - record->time_s).text,
@@ -80,9 +98,12 @@ static void append_entry(void *context, struct quarantine_envelope envelope, boo
 {
 	const struct message_record *record = &envelope.records[0];
 	struct listing *listing = context;
+	char subject[SUBJECT_SIZE];
+
+	if (!quarantine_filter_selects(listing->filter, envelope))
+		return;
 	json_t *entry = record_to_json_value(&message_record_schema, record);
 	json_t *recipients = json_array();
-	char subject[SUBJECT_SIZE];
 
 	for (unsigned i = 0; i < envelope.count; i++)
 		json_array_append_new(recipients, json_string(envelope.records[i].recipient));
@@ -93,10 +114,11 @@ static void append_entry(void *context, struct quarantine_envelope envelope, boo
 	json_array_append_new(listing->entries, entry);
 }
 
-static enum exit_status list_as_json(const struct cli *cli)
+static enum exit_status list_as_json(const struct cli *cli, const struct quarantine_filter *filter)
 {
 	json_t *entries = json_array();
-	bool is_read = quarantine_list(&cli->paths, append_entry, &(struct listing){&cli->paths, 0, entries});
+	bool is_read = quarantine_list(
+	        &cli->paths, append_entry, &(struct listing){&cli->paths, filter, 0, entries});
 	enum exit_status status = is_read ? EXIT_OK : fail_file(cli->paths.ingress);
 
 	if (is_read)
@@ -106,21 +128,28 @@ static enum exit_status list_as_json(const struct cli *cli)
 	return status;
 }
 
-static enum exit_status list(const struct cli *cli)
+static void print_none_selected(const struct quarantine_filter *filter, const struct cli *cli)
 {
-	struct listing listing = {.paths = &cli->paths};
+	bool has_others = filter->has_criteria && count_quarantined(cli) > 0;
+
+	print("%s", has_others ? _("No quarantined message matches.\n") : _("The quarantine is empty.\n"));
+}
+
+static enum exit_status list(const struct cli *cli, const struct quarantine_filter *filter)
+{
+	struct listing listing = {.paths = &cli->paths, .filter = filter};
 
 	if (!quarantine_list(&cli->paths, print_entry, &listing))
 		return fail_file(cli->paths.ingress);
-	print("%s",
-	        listing.count == 0
-	                ? _("The quarantine is empty.\n")
-	                : _("To read a message, run this (the last few characters of the ID are enough):\n"
-	                    "  meshctl quarantine show ID\n"));
+	if (listing.count == 0)
+		print_none_selected(filter, cli);
+	else
+		print("%s", _("To read a message, run this (the last few characters of the ID are enough):\n"
+		              "  meshctl quarantine show ID\n"));
 	return EXIT_OK;
 }
 
-/* --- One message --- */
+/* --- show --- */
 
 static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 {
@@ -177,6 +206,8 @@ static enum exit_status show(const struct cli *cli, const char *id)
 	return length == 0 && fflush(stdout) == 0 ? EXIT_OK : fail("", "%s", strerror(errno));
 }
 
+/* --- release --- */
+
 static unsigned count_recipients(const struct cli *cli, const char *id)
 {
 	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
@@ -185,23 +216,55 @@ static unsigned count_recipients(const struct cli *cli, const char *id)
 	return envelope.count;
 }
 
-static enum exit_status release(const struct cli *cli, const char *id)
+/* Runs the ingress to submit the selected copies of `message`, whose recipients are in `envelope`. */
+static bool submit(const struct cli *cli, const struct quarantine_filter *filter,
+        const struct selected_message *message, struct quarantine_envelope envelope,
+        struct process_result *result)
 {
-	const char *const argv[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix", cli->paths.prefix,
-	        "--release", id, NULL};
-	int fd = quarantine_open_message(&cli->paths, id);
-	struct process_result result;
-	unsigned recipients;
-	bool is_released, is_attached;
+	const char *const command[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix",
+	        cli->paths.prefix, "--release", message->id};
+	const char **argv = (const char **)allocate(ARRAY_COUNT(command) + envelope.count + 2, sizeof *argv);
+	size_t count = ARRAY_COUNT(command);
+	bool is_released;
 
-	if (fd < 0)
+	memcpy((void *)argv, (const void *)command, sizeof command);
+	if (message->has_other_recipients)
+		argv[count++] = "--";
+	for (unsigned i = 0; i < envelope.count && message->has_other_recipients; i++) {
+		if (quarantine_filter_matches(filter, &envelope.records[i]))
+			argv[count++] = envelope.records[i].recipient;
+	}
+	is_released = process_run(&(struct process_options){.argv = argv}, result);
+	free((void *)argv);
+	return is_released;
+}
+
+/* Releases one message and prints the result. Sets `*is_server_down` if the server did not respond. */
+static enum exit_status release(const struct cli *cli, const struct quarantine_filter *filter,
+        const struct selected_message *message, bool *is_server_down)
+{
+	const char *id = message->id;
+	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
+	struct process_result result;
+
+	if (!quarantine_filter_selects(filter, envelope)) { /* it is damaged, or has just been removed */
+		free(envelope.records);
+		return fail_as(ERROR_NOT_FOUND, "", _("no quarantined message matches %s"), id);
+	}
+	int fd = quarantine_open_message(&cli->paths, id);
+
+	if (fd < 0) {
+		free(envelope.records);
 		return fail_to_open(cli, id);
+	}
 	close(fd);
-	recipients = count_recipients(cli, id);
-	is_released = process_run(&(struct process_options){.argv = argv}, &result);
-	is_attached = strstr(result.output, "attached\n") != NULL;
+	bool is_released = submit(cli, filter, message, envelope, &result);
+	bool is_attached = strstr(result.output, "attached\n") != NULL;
+
+	*is_server_down = strstr(result.output, "no-reply\n") != NULL;
 	free(result.output);
-	if (!is_released && count_recipients(cli, id) < recipients)
+	free(envelope.records);
+	if (!is_released && count_recipients(cli, id) < envelope.count)
 		print(_("The mail server accepted %s for some of its recipients.\n"), id);
 	if (!is_released)
 		return fail(_("To save it to a file, run:\n"
@@ -214,90 +277,130 @@ static enum exit_status release(const struct cli *cli, const char *id)
 	return EXIT_OK;
 }
 
-static enum exit_status discard(const struct cli *cli, const char *id)
+static enum exit_status release_each(
+        const struct cli *cli, const struct quarantine_filter *filter, struct selection selection)
 {
-	if (!quarantine_delete(&cli->paths, id, EVICT_ALL))
-		return fail_file(cli->paths.ingress);
-	print(_("Deleted %s.\n"), id);
+	unsigned released = 0;
+	bool is_server_down = false;
+
+	for (unsigned i = 0; i < selection.count && !is_server_down; i++)
+		released += release(cli, filter, &selection.messages[i], &is_server_down) == EXIT_OK;
+	if (selection.count > 1)
+		print(_("Messages released: %u of %u.\n"), released, selection.count);
+	return released == selection.count ? EXIT_OK : EXIT_FAILED;
+}
+
+/* --- delete --- */
+
+/* Deletes the copies of a message that `filter` selects, and keeps it for the other recipients. */
+static bool delete_copies(const struct cli *cli, const struct quarantine_filter *filter, const char *id)
+{
+	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
+	struct quarantine_envelope kept = {.records = envelope.records};
+	bool is_deleted = false;
+
+	for (unsigned i = 0; i < envelope.count; i++) {
+		if (!quarantine_filter_matches(filter, &envelope.records[i]))
+			kept.records[kept.count++] = envelope.records[i];
+	}
+	if (kept.count > 0)
+		is_deleted = quarantine_write_envelope(&cli->paths, kept);
+	else if (envelope.count > 0)
+		is_deleted = quarantine_delete(&cli->paths, id);
+	free(envelope.records);
+	return is_deleted;
+}
+
+static bool confirm_deletion(const struct cli *cli, unsigned count)
+{
+	if (cli_option(cli, "--yes") != NULL)
+		return true;
+	print(ngettext("%u quarantined message is selected.\n", "%u quarantined messages are selected.\n",
+	              count),
+	        count);
+	return confirm(_("Delete the selected mail permanently, without notifying anyone?"),
+	        _("To go ahead anyway, add --yes."));
+}
+
+static enum exit_status delete_each(
+        const struct cli *cli, const struct quarantine_filter *filter, struct selection selection)
+{
+	if (filter->is_given && !confirm_deletion(cli, selection.count))
+		return EXIT_FAILED;
+	for (unsigned i = 0; i < selection.count; i++) {
+		const struct selected_message *message = &selection.messages[i];
+		bool is_deleted = message->has_other_recipients ? delete_copies(cli, filter, message->id)
+		                                                : quarantine_delete(&cli->paths, message->id);
+
+		if (!is_deleted)
+			return fail_file(cli->paths.ingress);
+		if (!filter->is_given)
+			print(_("Deleted %s.\n"), message->id);
+	}
+	if (filter->is_given)
+		print(ngettext("Deleted %u message.\n", "Deleted %u messages.\n", selection.count),
+		        selection.count);
 	return EXIT_OK;
 }
 
-typedef enum exit_status action_fn(const struct cli *cli, const char *id);
+/* --- The commands --- */
 
-/* The search for the message whose ID contains `part`. */
-struct search {
-	const char *part;
-	unsigned match_count;
-	char id[QUARANTINE_ID_SIZE]; /* full ID of the last matching message */
-};
+typedef enum exit_status action_fn(
+        const struct cli *cli, const struct quarantine_filter *filter, struct selection selection);
 
-static void match_entry(void *context, struct quarantine_envelope envelope, bool has_content)
+/* Applies `action` to the messages that the command line selects. Does nothing unless every ID is found. */
+static enum exit_status act_on_selection(const struct cli *cli, action_fn *action)
 {
-	const struct message_record *record = &envelope.records[0];
-	struct search *search = context;
+	struct quarantine_filter filter;
+	struct selection selection;
 
-	(void)has_content;
-	if (strstr(record->id, search->part) != NULL) {
-		search->match_count++;
-		memcpy(search->id, record->id, sizeof search->id);
-	}
-}
+	if (!quarantine_filter_read(cli, &filter))
+		return EXIT_USAGE;
+	if (filter.is_given == (cli->argc > 0))
+		return fail_as(ERROR_USAGE, "", "%s",
+		        _("select messages either by ID or with --to, --from, --since, --older-than or "
+		          "--all"));
+	if (become_ingress_user(cli) != EXIT_OK)
+		return EXIT_FAILED;
+	enum exit_status status = quarantine_select(cli, &filter, &selection);
 
-/* Finds the single message that matches `search->part`, or prints an error. */
-static enum exit_status find_message(const struct cli *cli, struct search *search)
-{
-	if (strlen(search->part) < ID_PART_MIN)
-		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
-		        _("\"%s\" is too short: use at least 4 characters of the ID"), search->part);
-	if (!quarantine_list(&cli->paths, match_entry, search) && errno != ENOENT)
-		return fail_file(cli->paths.ingress);
-	if (search->match_count == 0)
-		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
-		        _("no quarantined message matches %s"), search->part);
-	if (search->match_count > 1)
-		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
-		        _("several messages match %s: use more of the ID"), search->part);
-	return EXIT_OK;
-}
-
-/* Applies `action` to each message named on the command line. Does nothing unless all are found. */
-static enum exit_status act_on_each(const struct cli *cli, action_fn *action)
-{
-	enum exit_status status = become_ingress_user(cli);
-	struct search *searches = allocate(cli->argc, sizeof *searches);
-	bool are_found;
-
-	for (unsigned i = 0; i < cli->argc && status == EXIT_OK; i++) {
-		searches[i].part = cli->argv[i];
-		status = find_message(cli, &searches[i]);
-	}
-	are_found = status == EXIT_OK;
-	for (unsigned i = 0; i < cli->argc && are_found; i++) {
-		if (action(cli, searches[i].id) != EXIT_OK)
-			status = EXIT_FAILED;
-	}
-	free(searches);
+	if (status == EXIT_OK && selection.count == 0)
+		print_none_selected(&filter, cli);
+	else if (status == EXIT_OK)
+		status = action(cli, &filter, selection);
+	free(selection.messages);
 	return status;
+}
+
+static enum exit_status show_selected(
+        const struct cli *cli, const struct quarantine_filter *filter, struct selection selection)
+{
+	(void)filter;
+	return show(cli, selection.messages[0].id);
 }
 
 enum exit_status command_quarantine_list(struct cli *cli)
 {
+	struct quarantine_filter filter;
+
+	if (!quarantine_filter_read(cli, &filter))
+		return EXIT_USAGE;
 	if (become_ingress_user(cli) != EXIT_OK)
 		return EXIT_FAILED;
-	return cli->is_json ? list_as_json(cli) : list(cli);
+	return cli->is_json ? list_as_json(cli, &filter) : list(cli, &filter);
 }
 
 enum exit_status command_quarantine_show(struct cli *cli)
 {
-	return act_on_each(cli, show);
+	return act_on_selection(cli, show_selected);
 }
 
 enum exit_status command_quarantine_release(struct cli *cli)
 {
-	return act_on_each(cli, release);
+	return act_on_selection(cli, release_each);
 }
 
 enum exit_status command_quarantine_delete(struct cli *cli)
 {
-	return act_on_each(cli, discard);
+	return act_on_selection(cli, delete_each);
 }

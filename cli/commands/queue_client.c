@@ -40,6 +40,25 @@ bool queue_read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 	return false;
 }
 
+bool queue_address_matches(const char *wanted, const char *address)
+{
+	const char *wanted_domain = strrchr(wanted, '@'), *at_sign = strrchr(address, '@');
+	size_t wanted_length = (size_t)(wanted_domain - wanted);
+	char domain[QUEUED_ADDRESS_SIZE];
+
+	if (at_sign == NULL)
+		return false;
+	snprintf(domain, sizeof domain, "%s", at_sign);
+	idn_to_ascii(domain, sizeof domain);
+	if (strcasecmp(domain, wanted_domain) != 0)
+		return false;
+	if (wanted_length == 0)
+		return true;
+	return strncasecmp(address, wanted, wanted_length) == 0 &&
+	       (address + wanted_length == at_sign ||
+	               (address[wanted_length] == '+' && !strchr(wanted, '+')));
+}
+
 static bool is_pending(const json_t *queues)
 {
 	return find_by_field(queues, "state", "pending") != NULL;

@@ -15,6 +15,12 @@
 bool queue_read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE]);
 
 /*
+ * Tests whether `address` matches `wanted`, from queue_read_address(), by the same rule as a relay
+ * (SPEC 8.13): case is ignored, and so is an extension ("+...") unless `wanted` has one.
+ */
+bool queue_address_matches(const char *wanted, const char *address);
+
+/*
  * Requests the queued messages from or to `address` (all if NULL) and waits up to 20 s for the responses.
  * Returns EXIT_OK with the list of queues in `*queues`, which the caller json_decref()s, or prints an error.
  */

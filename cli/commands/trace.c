@@ -14,7 +14,6 @@
 
 #include "cli/commands/query.h"
 #include "cli/commands/queue_client.h"
-#include "cli/common/since.h"
 #include "cli/render/text.h"
 #include "proto/ingress/verdict.h"
 #include "proto/util/alloc.h"
@@ -32,23 +31,6 @@ struct trace {
 	json_t *unanswered; /* the relays that did not list their queue, and why */
 	bool is_truncated;  /* older messages were omitted */
 };
-
-/*
- * Tests whether `address` matches `wanted`, an address or "@DOMAIN", by the same rule as a relay (SPEC 8.13):
- * case is ignored, and so is an extension ("+...") unless `wanted` has one.
- */
-static bool address_matches(const char *wanted, const char *address)
-{
-	const char *wanted_domain = strrchr(wanted, '@'), *domain = strrchr(address, '@');
-	size_t wanted_length = (size_t)(wanted_domain - wanted);
-
-	if (domain == NULL || strcasecmp(domain, wanted_domain) != 0)
-		return false;
-	if (wanted_length == 0)
-		return true;
-	return strncasecmp(address, wanted, wanted_length) == 0 &&
-	       (address + wanted_length == domain || (address[wanted_length] == '+' && !strchr(wanted, '+')));
-}
 
 /* Appends `message` to `list`, which takes ownership. Drops the oldest entry if there are over SHOWN_MAX. */
 static void append_bounded(struct trace *trace, json_t *list, json_t *message)
@@ -104,8 +86,9 @@ struct collector {
 
 static bool is_traced(const struct trace *trace, const struct message_record *record)
 {
-	return record->time_s >= trace->since && (address_matches(trace->address, record->sender) ||
-	                                                 address_matches(trace->address, record->recipient));
+	return record->time_s >= trace->since &&
+	       (queue_address_matches(trace->address, record->sender) ||
+	               queue_address_matches(trace->address, record->recipient));
 }
 
 static json_t *message_of(const struct message_record *record, const char *state)
@@ -267,9 +250,8 @@ enum exit_status command_trace(struct cli *cli)
 
 	if (!queue_read_address(cli->argv[0], trace.address))
 		return EXIT_USAGE;
-	if (since != NULL && !since_parse(since, time(NULL), &trace.since))
-		return fail_as(ERROR_INVALID_VALUE, "",
-		        _("invalid time \"%s\"; use a format like 2h, 14:00 or 2026-12-26"), since);
+	if (since != NULL && !read_time(since, &trace.since))
+		return EXIT_USAGE;
 	trace.messages = json_array();
 	trace.unanswered = json_array();
 	status = collect(cli, &trace);

@@ -6,11 +6,13 @@
  */
 #pragma once
 
+#include <time.h>
+
 #include "cli/common/i18n.h"
 #include "cli/common/output.h"
 #include "store/config/config_files.h"
 
-enum { COMMAND_OPTIONS_MAX = 5 };
+enum { COMMAND_OPTIONS_MAX = 6 };
 enum { INIT_WORDS_MAX = 64 };
 
 struct cli {
@@ -53,6 +55,9 @@ bool load_public_key(const struct cli *cli, uint8_t key[KEY_SIZE]);
 /* Normalizes a domain entered by the user, as idn_parse_domain() does. Prints an error if it is invalid. */
 bool read_domain(const char *typed, char out[DOMAIN_LENGTH_MAX + 1]);
 
+/* Parses a time or age entered by the user, as since_parse() does. Prints an error if it is invalid. */
+bool read_time(const char *typed, time_t *out);
+
 /*
  * Returns the friend whose name or key prefix is `typed`. If there is none, prints the error and returns
  * NULL.
@@ -73,6 +78,10 @@ bool has_friend_named(const struct settings *settings, const char *name);
  * network, so its files (quarantine, message log) must not be read as root. Defined in commands/quarantine.c.
  */
 enum exit_status become_ingress_user(const struct cli *cli);
+
+/* Returns the number of quarantined messages, or 0 if this user may not know. Also in commands/quarantine.c.
+ */
+unsigned count_quarantined(const struct cli *cli);
 
 /* The valid values of PART in `meshctl setup PART`. Ends with NULL. */
 extern const char *const setup_parts[];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Parses the value of --since.
+ * Parses the value of --since or --older-than.
  */
 #pragma once
 

@@ -17,8 +17,8 @@ const char *outcome_name(enum outcome outcome)
 
 const char *refusal_cause_name(enum refusal_cause cause)
 {
-	static const char *const names[REFUSAL_CAUSES] = {
-	        "", "refused", "unknown-user", "unsafe-address", "too-large", "loop", "deferred-too-long"};
+	static const char *const names[REFUSAL_CAUSES] = {"", "refused", "unknown-user", "unsafe-address",
+	        "too-large", "loop", "deferred-too-long", "quarantine-full"};
 
 	return names[cause];
 }

@@ -34,6 +34,7 @@ enum refusal_cause {
 	CAUSE_TOO_LARGE,      /* above INGRESS_MESSAGE_MAX */
 	CAUSE_LOOP,
 	CAUSE_DEFERRED_TOO_LONG,
+	CAUSE_QUARANTINE_FULL, /* deferred instead of quarantined */
 	REFUSAL_CAUSES
 };
 

@@ -162,6 +162,9 @@ static const struct field ingress_status_fields[] = {
         LIST_FIELD(struct ingress_status, domains, domain_count, UINT_MAX, &checked_domain_schema,
                 .is_appended = true),
         FIELD(FIELD_UINT, struct ingress_status, kept_quarantined, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_UINT, struct ingress_status, quarantine_limit, QUARANTINE_LIMITS - 1,
+                .is_appended = true),
+        FIELD(FIELD_UINT, struct ingress_status, quarantine_wanted_bytes, INT64_MAX, .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};
 

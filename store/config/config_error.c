@@ -115,7 +115,7 @@ static const struct description {
                 N_("certificate needs absolute paths to a TLS key and its chain, or \"none\""),
                 N_("Example: certificate /etc/ssl/mail/key.pem /etc/ssl/mail/fullchain.pem")},
         [CONFIG_BAD_QUARANTINE] = {"bad_quarantine",
-                N_("expected: quarantine DAYS MIB, with 1 to 3650 days and 1 to 1048576 MiB"),
+                N_("expected: quarantine DAYS MIB, with 1 to 3650 days or \"forever\", and 1 to 1048576 MiB"),
                 N_("See meshd.conf(5) for the available settings.")},
         [CONFIG_BAD_COMMAND] = {"bad_command",
                 N_("expected a command as /PATH/PROGRAM [ARGUMENT...], without shell syntax"),

@@ -10,6 +10,8 @@
 #define MESSAGE_LOG_FILE "messages.log" /* in paths.ingress */
 #define MESSAGE_LOG_OLD_FILE "messages.log.1"
 
+#define MESSAGE_EXPIRED "expired" /* outcome: deleted from the quarantine after the retention period */
+
 /*
  * Outcomes for outbound mail. In these records, `relay` is the exit that replied ("" if none), `client` is
  * the mail server and `reply` is the exit's reply.

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -148,7 +149,7 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 	return is_written;
 }
 
-/* Writes the envelope first: a message left without one after a crash would never be counted or expired. */
+/* Writes the envelope first: a message left without one after a crash would never be counted or listed. */
 bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope)
 {
@@ -160,7 +161,7 @@ bool quarantine_commit(
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
 	error = errno;
-	quarantine_delete(paths, id, EVICT_ALL);
+	quarantine_delete(paths, id);
 	errno = error;
 	return false;
 }
@@ -192,23 +193,37 @@ struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, c
 	return (struct quarantine_envelope){.count = 0};
 }
 
-bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
+bool quarantine_read_ids(const struct paths *paths, struct quarantine_ids *out)
 {
 	struct dirent **entries;
 	int count = scandir(path_in(paths, "envelopes", "").text, &entries, is_id, alphasort);
 
+	*out = (struct quarantine_ids){.count = 0};
 	if (count < 0)
 		return false;
 	for (int i = 0; i < count; i++) {
-		struct quarantine_envelope envelope = quarantine_read_envelope(paths, entries[i]->d_name);
-
-		if (envelope.count > 0)
-			visit(context, envelope,
-			        access(path_in(paths, "new", envelope.records[0].id).text, F_OK) == 0);
-		free(envelope.records);
+		memcpy(array_add(&out->list, &out->count, sizeof *out->list), entries[i]->d_name,
+		        QUARANTINE_ID_SIZE);
 		free(entries[i]);
 	}
 	free((void *)entries);
+	return true;
+}
+
+bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
+{
+	struct quarantine_ids ids;
+
+	if (!quarantine_read_ids(paths, &ids))
+		return false;
+	for (unsigned i = 0; i < ids.count; i++) {
+		struct quarantine_envelope envelope = quarantine_read_envelope(paths, ids.list[i]);
+
+		if (envelope.count > 0)
+			visit(context, envelope, access(path_in(paths, "new", ids.list[i]).text, F_OK) == 0);
+		free(envelope.records);
+	}
+	free(ids.list);
 	return true;
 }
 
@@ -232,10 +247,22 @@ static bool delete_file(const char *path)
 	return unlink(path) == 0 || errno == ENOENT;
 }
 
-bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what)
+bool quarantine_delete(const struct paths *paths, const char *id)
 {
 	return delete_file(path_in(paths, "new", id).text) &&
-	       (what != EVICT_ALL || delete_file(path_in(paths, "envelopes", id).text));
+	       delete_file(path_in(paths, "envelopes", id).text);
+}
+
+struct disk_space quarantine_disk_space(const struct paths *paths)
+{
+	struct statvfs disk;
+
+	if (statvfs(path_in(paths, "new", "").text, &disk) != 0)
+		return (struct disk_space){.total_bytes = 0};
+	return (struct disk_space){.total_bytes = (uint64_t)disk.f_blocks * disk.f_frsize,
+	        .free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize,
+	        .total_files = disk.f_files,
+	        .free_files = disk.f_favail};
 }
 
 uint64_t quarantine_stamp(const struct paths *paths)

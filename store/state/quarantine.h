@@ -3,7 +3,7 @@
  * Quarantine storage in /var/lib/meshd-ingress/NET/quarantine: a Maildir plus envelope files.
  *
  *   tmp/          messages being received
- *   new/ID        a quarantined message with LF line endings; missing if evicted for space
+ *   new/ID        a quarantined message with LF line endings; missing if 2.7 or older evicted it
  *   envelopes/ID  one JSON line per recipient (struct message_record)
  *
  * The ingress user owns the directory, so root must drop to that user first. All calls block and set errno on
@@ -11,7 +11,7 @@
  */
 #pragma once
 
-#include "proto/ingress/eviction.h"
+#include "proto/ingress/quarantine_index.h"
 #include "proto/smtp/envelope.h"
 #include "proto/util/reason.h"
 #include "store/codec/record_json.h"
@@ -82,18 +82,28 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 /* Reads an envelope; the caller frees its records. The result is empty if it is missing or malformed. */
 struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id);
 
-/* Calls `visit` for each readable envelope, oldest first. `has_content` is false after eviction. */
+/* Reads the IDs of all messages, oldest first, without opening any. The list is empty on failure. */
+struct quarantine_ids {
+	char (*list)[QUARANTINE_ID_SIZE]; /* owned */
+	unsigned count;
+};
+bool quarantine_read_ids(const struct paths *paths, struct quarantine_ids *out);
+
+/* Calls `visit` for each readable envelope, oldest first. `has_content` is false if new/ID is missing. */
 typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envelope, bool has_content);
 bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
 
 /* Returns a descriptor to read the message, or -1. */
 int quarantine_open_message(const struct paths *paths, const char *id);
 
-/* Reads the message's Subject; "" if it has none, or was evicted. */
+/* Reads the message's Subject; "" if it has none, or is missing. */
 void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
 
-/* Deletes the message and, with EVICT_ALL, its envelope. Missing files are ignored. */
-bool quarantine_delete(const struct paths *paths, const char *id, enum eviction what);
+/* Deletes the message and its envelope. Missing files are ignored. */
+bool quarantine_delete(const struct paths *paths, const char *id);
+
+/* Returns the size and free space of the quarantine's file system, or zeroes if they are unknown. */
+struct disk_space quarantine_disk_space(const struct paths *paths);
 
 /* Returns a value that changes when an envelope is added or deleted. */
 uint64_t quarantine_stamp(const struct paths *paths);

@@ -21,7 +21,7 @@ class Server:
         self.prefix = Path(prefix)
         self.etc = self.prefix / "etc/meshd" / NET
 
-    def run(self, *arguments, stdin="", lang="C", uid=None, stderr=subprocess.STDOUT):
+    def run(self, *arguments, stdin="", lang="C", uid=None, stderr=subprocess.STDOUT, **environment):
         """Returns the exit status, and the output; by default that includes stderr."""
         command = [self.meshctl, "--prefix", self.prefix, *arguments]
         if uid is not None:
@@ -33,7 +33,7 @@ class Server:
             stderr=stderr,
             encoding="utf-8",
             errors="replace",
-            env={"LANG": lang, "MESHD_SHARE": str(self.share), "PATH": os.environ["PATH"]},
+            env={"LANG": lang, "MESHD_SHARE": str(self.share), "PATH": os.environ["PATH"], **environment},
             timeout=60,
             check=False,
         )

@@ -71,6 +71,7 @@ def test_set_does_not_replace_several_lines(server):
         (["set", "port", "2587"], "2527 or 2587"),
         (["set", "ingress_port", "2527"], "2527 or 2587"),
         (["set", "quarantine", "0", "0"], "1 to 3650"),
+        (["set", "quarantine", "30"], '"forever"'),
         (["set", "pol", "mx.a.example"], "Did you mean pool?"),
         (["set", "language", "es\nrelay yes"], "one short line"),
         (["set", "language", ""], "language"),

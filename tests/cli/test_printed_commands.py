@@ -33,6 +33,7 @@ SAMPLES = {
     "KEY_FILE|CHAIN_FILE|(ARCHIVO|FICHERO)_\\w+": "/etc/ssl/a.pem",
     "{handle}|FRIEND|AMIGO": "ana",
     "{as}": "",
+    "{larger_quarantine}": "forever 8192",
 }
 # Sample values for %s, keyed by the preceding words.
 FORMAT_SAMPLES = {

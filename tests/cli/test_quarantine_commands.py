@@ -14,7 +14,7 @@ from tests.support.terminal import Terminal
 
 MESSAGE = "Subject: =?utf-8?Q?a=C3=B1o?=\n\n" + "text ~\n" * 1000 + "\x1b[2J\x7f\tñ end\n"
 WHOLE = {**record(0xAAAA1, 2, "quarantined"), "cause": "refused", "reply": "554 5.7.1 Spam"}
-EVICTED = {**record(0xAAAA2, 1, "quarantined"), "client": None}
+EVICTED = {**record(0xAAAA2, 1, "quarantined"), "client": None}  # by 2.7
 
 
 @pytest.fixture
@@ -103,3 +103,111 @@ def test_release_reports_ingress_result(server, quarantine, monkeypatch):
     assert "as an attachment" in server.ok("quarantine", "release", "aaa1")
     ingress("echo 451 Later >&2; exit 1")
     assert "is still in quarantine: 451 Later" in server.fails("quarantine", "release", "aaa1")
+
+
+def store(quarantine, number, hours_ago, sender, *recipients):
+    records = [{**record(number, hours_ago, "quarantined", each), "sender": sender} for each in recipients]
+    (quarantine / "envelopes" / records[0]["id"]).write_text("\n".join(map(json.dumps, records)))
+    (quarantine / "new" / records[0]["id"]).write_text(MESSAGE, encoding="utf-8")
+
+
+def stored(server, options=""):
+    """Returns the last digit of each listed message's ID."""
+    listing = json.loads(server.ok("--json", "quarantine", "list", *options.split()))
+    return "".join(entry["id"][-1] for entry in listing)
+
+
+@pytest.fixture
+def varied(quarantine):
+    for path in quarantine.glob("*/*"):
+        path.unlink()
+    store(quarantine, 1, 1000, "Nico@Outside.example", "marta@luz.example")
+    store(quarantine, 2, 50, "", "marta+shop@luz.example")
+    store(quarantine, 3, 2, "bank@bank.example", "pepe@luz.example", "marta@luz.example")
+    store(quarantine, 4, 0, "nico@outside.example", "pepe@xn--ao-zja.example")
+    store(quarantine, 5, 0, "nico@notoutside.example", "amarta@año.example")
+    return quarantine
+
+
+@pytest.mark.parametrize(
+    "options, expected",
+    [
+        ("--all", "12345"),
+        ("--to marta+shop@luz.example", "2"),
+        ("--to LUZ.example", "123"),
+        ("--to xn--ao-zja.example", "45"),
+        ("--to marta@xn--ao-zja.example", ""),
+        ("--from outside.example", "14"),
+        ("--from <>", "2"),
+        ("--older-than 2d", "12"),
+        ("--older-than 1970-01-01", ""),
+        ("--since 3h", "345"),
+        ("--all --since 3d --older-than 1h --to luz.example", "23"),
+    ],
+)
+def test_list_and_delete_select_the_same_messages(server, varied, options, expected):
+    assert stored(server, options) == expected
+    output = server.ok("quarantine", "delete", "--yes", *options.split())
+    assert (f"Deleted {len(expected)} message" if expected else "No quarantined message matches") in output
+    kept = [digit for digit in "12345" if digit not in expected]
+    assert list(stored(server)) == sorted(path.name[-1] for path in varied.glob("new/*")) == kept
+
+
+def test_delete_by_recipient_keeps_the_other_recipients_copies(server, varied):
+    server.ok("quarantine", "delete", "--yes", "--to", "marta@luz.example")
+    assert stored(server) == "345"
+    assert server.json("quarantine list")[0]["recipients"] == ["pepe@luz.example"]
+    assert server.ok("quarantine", "show", "00003") == MESSAGE
+
+
+def test_bulk_delete_shows_the_count_and_asks(server, varied):
+    for answer in ("", "n\n"):
+        assert "5 quarantined messages" in server.run("quarantine", "delete", "--all", stdin=answer)[1]
+    assert server.json("quarantine delete --all") == {"error": {"code": "declined"}}
+    assert stored(server) == "12345"
+    with Terminal([server.meshctl, "--prefix", server.prefix, "quarantine", "delete", "--all"]) as terminal:
+        terminal.read_until("notifying anyone?")
+        store(varied, 6, 0, "late@outside.example", "marta@luz.example")
+        terminal.type("y\n")
+        assert "Deleted 5 messages" in terminal.read_until("messages.")
+    assert stored(server) == "6"
+
+
+@pytest.mark.parametrize("verb", ["delete", "release"])
+@pytest.mark.parametrize(
+    "words",
+    [[], ["--all", "00001"], ["--to", ""], ["--to", "marta"], ["--from="], ["--older-than", "30"]],
+)
+def test_unclear_selection_changes_nothing(server, varied, verb, words):
+    server.refuses("quarantine", verb, *words, stdin="y\n")
+    assert stored(server) == "12345"
+
+
+def test_deletes_many_ids_and_damaged_envelopes(server, varied):
+    (varied / "envelopes/20261226-100000-ffffffff").write_text("{")
+    for number in range(0x1000, 0x1000 + 500):
+        store(varied, number, 1, "", "marta@luz.example")
+    ids = [f"-{number:08x}" for number in range(0x1000, 0x1000 + 500)]
+    assert server.ok("quarantine", "delete", "--", *ids).count("Deleted") == 500
+    assert len(list(varied.glob("new/*"))) == 5
+    server.ok("quarantine", "delete", "--all", "--yes")
+    assert not list(varied.glob("*/*"))
+
+
+def test_backup_counts_the_messages_that_it_leaves_out(server, varied):
+    assert "leaves out 5 quarantined messages" in server.ok("backup", server.prefix / "first.tar")
+    assert server.json(f"backup {server.prefix}/second.tar") == {}
+    server.ok("quarantine", "delete", "--all", "--yes")
+    assert "quarantine" not in server.ok("backup", server.prefix / "third.tar").replace(
+        str(server.prefix), ""
+    )
+
+
+def test_leave_keeps_the_images_volume_until_the_quarantine_is_empty(server, varied):
+    advice = "remove this container and its volume"
+    output = server.ok("leave", MESHD_IN_IMAGE="yes")
+    assert "Release or delete the 5 messages" in output and advice not in output
+    server.ok("quarantine", "delete", "--all", "--yes")
+    assert advice in server.ok("leave", MESHD_IN_IMAGE="yes")
+    server.ok("domain", "add", "luz.example")  # more mail may be quarantined
+    assert advice not in server.ok("leave", MESHD_IN_IMAGE="yes")

@@ -370,6 +370,7 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
         "mx_host_added",
         "ns_faulty",
         "spf_lists_former_exit",
+        "quarantine_full",
     }
     assert deleting(False) == is_the_proof | asks_the_operator
     assert deleting(True) > deleting(False)

@@ -337,7 +337,8 @@ static void step_restart(struct scenario *scenario, struct bytes input)
 	        .friends = friends,
 	        .friend_count = ARRAY_COUNT(friends),
 	        .domains = &local_domain,
-	        .domain_count = 1};
+	        .domain_count = 1,
+	        .first_domain = local_domain};
 
 	for (size_t i = 0; i < ARRAY_COUNT(friends); i++)
 		memset(friends[i].key, friends[i].name[0], KEY_SIZE);

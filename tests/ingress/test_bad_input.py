@@ -160,20 +160,20 @@ def test_message_that_cannot_be_quarantined_is_deferred(home, server):
     assert not home.quarantine()
 
 
-@pytest.mark.sandbox(seconds=180)
-def test_flood_evicts_only_its_own_messages(home, server):
+@pytest.mark.sandbox(seconds=20)
+def test_flood_fills_the_quarantine_but_displaces_nothing(home, server):
     def flood(host):
         session = home.connect()
-        return {session.send(client=f"203.0.113.{host}") for _ in range(2500)}
+        return [session.send(client=f"203.0.113.{host}")[:3] for _ in range(100)]
 
-    home.configure("quarantine 30 1")
+    home.configure("quarantine forever 1")
     server.replies = {"MAIL FROM:<x@": "554 Spam"}
     home.connect().send(b"Subject: honest", client="198.51.100.99")
     with ThreadPoolExecutor() as threads:
-        assert set().union(*threads.map(flood, range(1, 5))) == {"250 2.0.0 Ok"}
+        codes = sum(threads.map(flood, range(1, 5)), [])
     entries = home.quarantine()
-    assert len(entries) == 10_001
-    assert sum(len(entry["content"] or "") for entry in entries) < MIB
+    assert len(entries) == MIB // 4096 and all(entry["content"] for entry in entries)
+    assert (codes.count("250"), codes.count("452")) == (len(entries) - 1, 401 - len(entries))
     [honest] = [entry for entry in entries if entry["client"] == "198.51.100.99"]
     assert honest["content"].endswith(b"Subject: honest\n")
     assert home.connect().send(sender="<y@out.test>").startswith("250")

@@ -5,13 +5,22 @@ import base64
 import email
 import json
 import os
+import time
 
 import pytest
 
 from tests.ingress import rig
 from tests.support import sandbox, schema
 
-pytestmark = pytest.mark.namespaces(seconds=5)
+pytestmark = pytest.mark.namespaces(seconds=15)
+
+MIB = 2**20
+FULL = "452 4.3.1 Not accepted by the recipient's server, whose quarantine is full"
+ROOM, SIZE_LIMIT, DISK_LIMIT = 0, 1, 3  # enum quarantine_limit
+
+
+def body_of(size):
+    return b"Subject: large\r\n\r\n" + (b"x" * 1023 + b"\r\n") * (size // 1024)
 
 
 @pytest.fixture
@@ -46,7 +55,7 @@ def test_list_and_show(quarantine, refused):
 def test_subject_is_decoded_and_cleaned(home, server, quarantine):
     subjects = {
         b"=?UTF-8?B?UmV1bmnD?=\r\n =?utf-8?b?s24=?= del =?iso-8859-1?Q?s=E1bado_3?=": "Reunión del sábado 3",
-        b"=?utf-8?q?a=0A=1B[2J=C2=9B=E2=80=AE=FF=?=": "a??[2J??????=",
+        b"=?utf-8?q?a=0A=1B[2J=C2=9B=E2=80=AE=FF=?=": "a??[2J???=",
         b"=?koi8-r?q?a=C1?= =?utf-8?b?*?= =?": "a? =?utf-8?b?*?= =?",
         "ñ".encode() * 400: "ñ" * 79,
     }
@@ -135,6 +144,130 @@ def test_delete(home, quarantine, refused):
     assert schema.check("quarantine delete", quarantine("--json", "delete", refused).stdout) == {}
     assert quarantine().stdout == "The quarantine is empty.\n"
     home.wait_for(quarantine_count=0)
+
+
+def test_release_by_recipient_keeps_the_other_copies(home, server, quarantine):
+    server.replies = {".": "554 5.7.1 Spam"}
+    for users in (["a", "b"], ["a"], ["b"]):
+        home.connect().send_to(users)
+    server.replies = {}
+    server.dialogues.clear()
+    released = quarantine("release", "--to", "a@luz.test")
+    assert released.returncode == 0 and "2 of 2" in released.stdout
+    assert ["RCPT TO:<a@luz.test>" in seen.commands for seen in server.deliveries] == [True, True]
+    assert [entry["recipients"] for entry in home.quarantine()] == [["b@luz.test"]] * 2
+    assert quarantine("release", "--all").returncode == 0
+    assert len(server.deliveries) == 4 and not home.quarantine()
+
+
+def test_bulk_release_stops_only_if_the_server_is_down(home, server, quarantine):
+    server.replies = {"RCPT TO:<user": "550 5.1.1 Unknown"}
+    for number in range(3):
+        home.connect().send_to([f"user{number}"])
+    server.replies = {"greeting": rig.HANG_UP}
+    failure = quarantine("release", "--all")
+    assert failure.returncode == 1 and failure.stdout.count("still in quarantine") == 1
+    first = home.quarantine()[0]["recipient"]
+    server.replies = {f"RCPT TO:<{first}": "550 5.1.1 Unknown"}
+    assert "2 of 3" in quarantine("release", "--all").stdout
+    assert [entry["recipient"] for entry in home.quarantine()] == [first]
+
+
+@pytest.fixture
+def full(home, server):
+    """Fills the quarantine with one message for a missing mailbox."""
+    home.configure("quarantine forever 1")
+    server.replies = {"RCPT TO:<gone@": "550 5.1.1 Unknown"}
+    assert home.connect().send(body_of(MIB), to="<gone@luz.test>").startswith("250")
+    home.wait_for(quarantine_limit=SIZE_LIMIT)
+
+
+def test_full_quarantine_defers_mail_and_deletes_none(home, server, quarantine, full):
+    """SPEC 9.7"""
+    before = home.quarantine()
+    assert home.connect().send(to="<gone@luz.test>") == FULL
+    assert home.connect().send(to="<a%b@luz.test>") == FULL
+    server.replies = {".": "554 5.7.1 Spam"}
+    assert home.connect().send() == FULL
+    assert home.quarantine() == before and len(before[0]["content"]) > MIB
+    assert [outcome for _, outcome in home.outcomes()] == ["quarantined"] + ["deferred"] * 3
+
+    quarantine("delete", "--all", "--yes")
+    home.wait_for(quarantine_limit=ROOM)
+    assert home.connect().send(b"Subject: retry").startswith("250")
+    assert home.quarantine()[0]["content"].endswith(b"Subject: retry\n")
+
+
+@pytest.mark.parametrize("is_live", [False, True])
+def test_accepted_mail_passes_a_full_quarantine(home, server, full, is_live):
+    """SPEC 9.7"""
+    session = home.connect()
+    session.mail(live=is_live)
+    replies = [session.command(f"RCPT TO:<{user}@luz.test>")[:3] for user in ("a", "gone", "b")]
+    assert replies == ["250", "550" if is_live else "452", "250"]
+    assert session.finish().startswith("250")
+    assert len(server.deliveries) == len(home.quarantine()) == 1
+    assert home.outcomes()[-2:] == [("a", "delivered"), ("b", "delivered")]
+
+
+def test_quarantine_that_fills_during_a_transaction_causes_no_loss_or_duplicate(home, server):
+    home.configure("quarantine forever 1")
+    server.replies = {"RCPT TO:<gone": "550 5.1.1 Unknown"}
+    rejected, mixed = home.connect(), home.connect()
+    rejected.begin_for(["gone1"])
+    mixed.mail()
+    for user in ("gone2", "a"):
+        mixed.command(f"RCPT TO:<{user}@luz.test>")
+    home.connect().send(body_of(MIB), to="<gone3@luz.test>")
+    assert mixed.command("RCPT TO:<gone4@luz.test>") == FULL
+    assert rejected.command("Subject: x\r\n\r\nx\r\n.") == FULL
+    assert mixed.finish().startswith("250") and len(server.deliveries) == 1
+    assert sorted(entry["recipients"] for entry in home.quarantine()) == [
+        ["gone2@luz.test"],
+        ["gone3@luz.test"],
+    ]
+
+
+def test_quarantine_leaves_disk_space_for_mailboxes(home, server):
+    """The disk has 200 MiB, so 50 are reserved."""
+    server.replies = {"MAIL FROM:<spam@": "554 5.7.1 Spam"}
+    mailboxes = rig.STATE / "mailboxes"
+    with mailboxes.open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, 147 * MIB)
+    replies = [home.connect().send(body_of(2 * MIB), sender="<spam@out.test>") for _ in range(2)]
+    assert replies == ["250 2.0.0 Ok", FULL]
+    home.wait_for(quarantine_limit=DISK_LIMIT, quarantine_count=1)
+    assert home.connect().send(body_of(2 * MIB)).startswith("250")
+    home.stop()
+    home.start(keeps_status=True)
+    rig.probe_again(home)
+    assert rig.evidence()["quarantine_limit"] == DISK_LIMIT
+
+    mailboxes.unlink()
+    home.wait_for(quarantine_limit=ROOM)
+    assert home.connect().send(body_of(2 * MIB), sender="<spam@out.test>").startswith("250")
+
+
+def test_low_disk_space_alone_is_not_a_full_quarantine(home, server):
+    with (rig.STATE / "mailboxes").open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, 170 * MIB)
+    assert home.connect().send().startswith("250")
+    rig.probe_again(home)
+    assert rig.evidence()["quarantine_limit"] == ROOM
+
+
+def test_mail_expires_only_after_a_configured_period_and_is_logged(home, refused):
+    home.stop()
+    envelope = rig.STATE / "quarantine/envelopes" / refused
+    year_ago = int(time.time()) - 365 * 86400
+    envelope.write_text(json.dumps({**json.loads(envelope.read_text()), "time": year_ago}))
+    home.start()
+    home.wait_for(quarantine_count=1)
+    assert b"wanted" in home.quarantine()[0]["content"]
+    home.configure("quarantine 364 100")
+    home.wait_for(quarantine_count=0)
+    assert not list(rig.STATE.glob("quarantine/*/*"))
+    assert home.outcomes() == [("luz", "quarantined"), ("luz", "expired")]
 
 
 @pytest.mark.sandbox(seconds=2)

@@ -13,7 +13,16 @@ from tests.support.languages import translated
 RULES, RULE_TESTS = SOURCE / "doc/alerts.yml", SOURCE / "tests/web/alerts_test.yml"
 
 # Numeric and boolean status fields that are deliberately not exported.
-NOT_METRICS = {"time", "ingress_port", "home_port", "quarantine_days", "is_self", "is_friend", "preference"}
+NOT_METRICS = {
+    "time",
+    "ingress_port",
+    "home_port",
+    "quarantine_days",
+    "quarantine_mib",
+    "is_self",
+    "is_friend",
+    "preference",
+}
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
 NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_external_vpn", "still_missing"}  # only used for advice
 NOT_METRICS |= {"mta_sts", "is_other_server", "wait_s"}  # likewise

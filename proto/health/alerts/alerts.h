@@ -5,7 +5,8 @@
  * One alert is sent once a subject (alert_subject.h) has been failing for ALERT_DELAY_S, and another when it
  * recovers. A brief recovery pauses that timer instead of resetting it. Subjects that are due together, or
  * have the same cause, share a message. A domain recovers only when nothing breaks it any longer, so causes
- * that alternate alert once each. Critical subjects get a joint reminder every ALERT_REMINDER_S.
+ * that alternate alert once each. Critical subjects, and those with TRAIT_REMINDS, get a joint reminder
+ * every ALERT_REMINDER_S.
  *
  * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime. If the
  * problem ends first, only the postmaster gets the recovery notice.

@@ -9,6 +9,7 @@ from tests.support import smtp
 from tests.support.community import SECONDS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
+from tests.support.world import EXTERNAL_SENDER
 
 pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.usefixtures("fast_clock")]
 
@@ -110,6 +111,41 @@ def test_one_deferred_message_is_listed_but_is_not_a_problem(community):
     set_content_filter(community, None)
     community.run("luz", "meshctl check")
     wait_until("ana has delivered the message", lambda: f"marta@{LUZ}" not in community.queue("ana"), SECONDS)
+
+
+@pytest.mark.remedy("quarantine_full")
+def test_backlog_for_a_missing_mailbox_fills_the_quarantine(community, operator):
+    luz, subjects = community["luz"], [f"backlog {number}" for number in range(4)]
+    body = ("x" * 98 + "\r\n") * 6000  # two fill 1 MiB
+
+    def is_in_mailbox(subject):
+        return luz.sh(f"grep -srl '^Subject: {subject}$' /var/home/pepe", check=False)
+
+    def follow_remedy(finding):
+        wait_until("the wanted mail has left", lambda: f"marta@{LUZ}" not in community.queue("ana"), SECONDS)
+        wait_until("the rest waits", lambda: community.queue("ana").count("quarantine is full") == 2, SECONDS)
+        community.mail.deliver(f"marta@{LUZ}")
+        luz.sh("postconf -X header_checks; systemctl restart postfix")
+        listing, release, delete, enlarge = (line for line in finding.remedy.splitlines() if line[:2] == "  ")
+        assert community.run("luz", listing).count("Subject: backlog") == 2
+        assert "2 of 2" in community.run("luz", release.replace("ADDRESS", f"pepe@{LUZ}"))
+        community.run("luz", f"{delete} --yes && {enlarge}")
+        assert "forever 2" in community.run("luz", "meshctl config get quarantine")
+
+    community.configure("luz", "quarantine", "forever 1")
+    luz.write("/etc/postfix/refused", "/^Subject: backlog/ REJECT\n")
+    luz.sh("postconf -e header_checks=regexp:/etc/postfix/refused; systemctl restart postfix")
+    with luz_offline(community):
+        queue_at(community, "ana")
+        with smtp.Session(to=community["ana"].public, machine=community.external) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            for subject in subjects:
+                assert session.submit(f"pepe@{LUZ}", body, EXTERNAL_SENDER, subject).startswith("250")
+    operator.add_manual_step("quarantine_full", follow_remedy)
+    operator.repair("luz")
+    community.run("ana", f"meshctl queue flush {LUZ}")
+    wait_until("the whole backlog has arrived", lambda: all(map(is_in_mailbox, subjects)), SECONDS)
+    community.configure("luz", "quarantine", None)
 
 
 @pytest.mark.remedy("friend_quota_used_up")

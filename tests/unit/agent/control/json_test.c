@@ -100,6 +100,7 @@ static void status_of_healthy_home(void **state)
 	        "false,"
 	        " 'member_count': 4, 'friend_count': 2, 'friends_connected': 2, 'route_count': 0,"
 	        " 'queued_messages': 0, 'queued_oldest_age_s': 0, 'signed_pools': [], 'quarantine_days': '*',"
+	        " 'quarantine_mib': '*',"
 	        " 'ingress': {'running': true, 'server': 'ok', 'client': '*', 'ipv6': true},"
 	        " 'quarantine_messages': 0, 'quarantine_bytes': 0, 'quarantine_newest_age_s': '-'}");
 	expect(LUZ, "status", "[]",

@@ -80,7 +80,9 @@ static void status_and_summary_track_quarantine(void **state)
 
 	(void)state;
 	quarantine(now_s - 3 * DAY_S);
-	assert_true(status->quarantine_count == 0 && !ingress.is_status_dirty);
+	records_maintain(&ingress);
+	assert_int_equal(status->quarantine_count, 0);
+	ingress.is_status_dirty = false;
 	for (int age_s = 11; age_s > 0; age_s--)
 		newest = quarantine(now_s - age_s);
 	assert_true(
@@ -95,7 +97,7 @@ static void status_and_summary_track_quarantine(void **state)
 	assert_string_equal(summary.entries[0].recipient, "luz@luz.test");
 	assert_string_equal(summary.entries[0].subject, "año");
 
-	quarantine_delete(&ingress.paths, newest.id, EVICT_ALL);
+	quarantine_delete(&ingress.paths, newest.id);
 	ingress.quarantine_stamp++; /* the file system timestamp may not have changed */
 	records_maintain(&ingress);
 	assert_true(status->quarantine_count == 10 && status->quarantine_newest_s == now_s - 2);

@@ -148,6 +148,21 @@ static void warns_if_server_cannot_see_client_address(void **state)
 	assert_non_null(cluster_warning(LUZ, FINDING_CLIENT_HIDDEN_REMOTE));
 }
 
+static void warns_only_if_quarantine_is_full(void **state)
+{
+	(void)state;
+	report->quarantine_count = 7;
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_QUARANTINE_FULL));
+	report->quarantine_limit = QUARANTINE_LIMIT_SIZE;
+	expect("ok");
+	assert_int_equal(cluster_warning(LUZ, FINDING_QUARANTINE_FULL)->count, 7);
+	assert_null(cluster_warning(LUZ, FINDING_QUARANTINE_FULL)->detail);
+	report->quarantine_limit = QUARANTINE_LIMIT_DISK;
+	expect("ok");
+	assert_string_equal(cluster_warning(LUZ, FINDING_QUARANTINE_FULL)->detail, "disk");
+}
+
 static void sums_daily_message_counts_per_relay(void **state)
 {
 	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
@@ -225,5 +240,6 @@ UNIT_MAIN(CLUSTER_TEST(ignores_last_report_from_killed_ingress),
         CLUSTER_TEST(server_is_healthy_only_if_it_accepts_postmaster),
         CLUSTER_TEST(only_relays_need_mta_on_vpn_address),
         CLUSTER_TEST(warns_if_server_cannot_see_client_address),
-        CLUSTER_TEST(sums_daily_message_counts_per_relay), CLUSTER_TEST(ipv4_only_card_flag_survives_outage),
+        CLUSTER_TEST(warns_only_if_quarantine_is_full), CLUSTER_TEST(sums_daily_message_counts_per_relay),
+        CLUSTER_TEST(ipv4_only_card_flag_survives_outage),
         T(report_expires_after_two_minutes_but_counters_remain))

@@ -4,12 +4,16 @@
 #include "proto/health/alerts/quarantine_notice.h"
 #include "tests/unit/support/fixtures.h"
 
-enum { HOUR_MS = 3600 * 1000, NOTICE_INTERVAL_MS = 24 * HOUR_MS };
+enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS, NOTICE_INTERVAL_MS = 24 * HOUR_MS };
 
 static struct person luz;
 static struct members members;
 static struct context ctx;
 static struct ingress_monitor ingress;
+static struct relay_status relays;
+static struct queue_monitor own_queue;
+static const struct health_inputs inputs = {
+        .ingress = &ingress, .relay_status = &relays, .queue = &own_queue};
 static struct quarantine_notice notice;
 static struct buffer stored;
 
@@ -17,7 +21,7 @@ static bool prepare(struct core *core, struct bytes subject, struct job_request 
 {
 	(void)core;
 	(void)subject;
-	return quarantine_notice_prepare(&notice, &ctx, &ingress, request);
+	return quarantine_notice_prepare(&notice, &ctx, &inputs, request);
 }
 
 static bool finish(struct core *core, const struct observation *seen, const struct job_result *result)
@@ -29,14 +33,16 @@ static bool finish(struct core *core, const struct observation *seen, const stru
 
 static int setup(void **state)
 {
-	static const struct domain_name domain = {"luz.test"};
+	static const struct domain_name domains[] = {{"hosted.test"}, {"luz.test"}};
 	struct settings settings;
 
 	(void)state;
 	person_init(&luz, 'l', "luz");
 	settings = settings_of(&luz);
-	settings.domains = &domain;
-	settings.domain_count = 1;
+	settings.domains = domains;
+	settings.domain_count = 2;
+	settings.first_domain = domains[1];
+	relays = (struct relay_status){.report_count = 0};
 	node_hooks[JOB_QUARANTINE_NOTICE] = (struct task_hooks){prepare, finish};
 	node_init(&ctx, &members, &luz, &settings);
 	ingress = (struct ingress_monitor){.is_known = true};
@@ -61,7 +67,7 @@ static bool mails_after(int64_t ms, enum job_error error)
 
 	ctx.now.mono_ms += ms;
 	ctx.now.wall_ms += ms;
-	quarantine_notice_run(&notice, &ctx, &ingress);
+	quarantine_notice_run(&notice, &ctx, &inputs);
 	tasks_run(&ctx);
 	while (context_effect_next(&ctx, &effect)) {
 		if (effect_is_job(&effect, JOB_QUARANTINE_NOTICE)) {
@@ -145,6 +151,46 @@ static void retries_failed_notice(void **state)
 	assert_true(mails_after(HOUR_MS, JOB_OK));
 }
 
+static void report_queued_mail(unsigned count)
+{
+	static struct queue_stats stats = {.domain = "luz.test"};
+	static struct relay_report report = {.queued = &stats, .queued_count = 1};
+
+	stats.count = count;
+	relays = (struct relay_status){.reports = &report, .report_count = 1};
+}
+
+static void waits_until_backlog_has_arrived(void **state)
+{
+	(void)state;
+	report_queued_mail(100);
+	quarantine_a_message();
+	assert_false(mails_after(0, JOB_OK));
+	assert_false(mails_after(20 * MINUTE_MS, JOB_OK));
+	report_queued_mail(0);
+	quarantine_a_message();
+	ingress.status.kept_last_s = ctx.now.wall_ms / 1000;
+	assert_false(mails_after(4 * MINUTE_MS, JOB_OK));
+	assert_true(mails_after(MINUTE_MS, JOB_OK));
+	assert_false(mails_after(2 * NOTICE_INTERVAL_MS, JOB_OK));
+}
+
+static void each_notice_waits_at_most_an_hour(void **state)
+{
+	(void)state;
+	report_queued_mail(100);
+	quarantine_a_message();
+	assert_false(mails_after(0, JOB_OK));
+	assert_false(mails_after(HOUR_MS - 1000, JOB_OK));
+	assert_true(mails_after(1000, JOB_OK));
+	assert_false(mails_after(HOUR_MS, JOB_OK));
+	quarantine_a_message();
+	assert_false(mails_after(0, JOB_OK));
+	assert_false(mails_after(NOTICE_INTERVAL_MS - 1000, JOB_OK));
+	assert_true(mails_after(1000, JOB_OK));
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(TEST(only_new_messages_cause_a_notice), TEST(second_notice_waits_a_day_across_restart),
-        TEST(fast_clock_delays_notice_by_at_most_a_day), TEST(retries_failed_notice))
+        TEST(fast_clock_delays_notice_by_at_most_a_day), TEST(retries_failed_notice),
+        TEST(waits_until_backlog_has_arrived), TEST(each_notice_waits_at_most_an_hour))

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/commands/quarantine_selection.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/commands/queue_client.h"
+#include "proto/util/alloc.h"
+
+#define NULL_SENDER "<>"
+
+enum { ID_PART_MIN = 4 };
+
+/* --- By recipient, sender and age --- */
+
+bool quarantine_filter_read(const struct cli *cli, struct quarantine_filter *out)
+{
+	const char *to = cli_option(cli, "--to"), *from = cli_option(cli, "--from");
+	const char *since = cli_option(cli, "--since"), *before = cli_option(cli, "--older-than");
+
+	*out = (struct quarantine_filter){.has_before = before != NULL};
+	out->has_criteria = to != NULL || from != NULL || since != NULL || before != NULL;
+	out->is_given = out->has_criteria || cli_option(cli, "--all") != NULL;
+	if (from != NULL && strcmp(from, NULL_SENDER) == 0)
+		memcpy(out->from, NULL_SENDER, sizeof NULL_SENDER);
+	else if (from != NULL && !queue_read_address(from, out->from))
+		return false;
+	return (to == NULL || queue_read_address(to, out->to)) &&
+	       (since == NULL || read_time(since, &out->since)) &&
+	       (before == NULL || read_time(before, &out->before));
+}
+
+static bool matches_address(const char *wanted, const char *address)
+{
+	if (strcmp(wanted, NULL_SENDER) == 0)
+		return address[0] == '\0';
+	return wanted[0] == '\0' || queue_address_matches(wanted, address);
+}
+
+bool quarantine_filter_matches(const struct quarantine_filter *filter, const struct message_record *record)
+{
+	return record->time_s >= filter->since && (!filter->has_before || record->time_s < filter->before) &&
+	       matches_address(filter->from, record->sender) &&
+	       matches_address(filter->to, record->recipient);
+}
+
+static unsigned count_matches(const struct quarantine_filter *filter, struct quarantine_envelope envelope)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < envelope.count; i++)
+		count += quarantine_filter_matches(filter, &envelope.records[i]);
+	return count;
+}
+
+bool quarantine_filter_selects(const struct quarantine_filter *filter, struct quarantine_envelope envelope)
+{
+	return count_matches(filter, envelope) > 0;
+}
+
+static void add_message(struct selection *selection, const char *id, bool has_other_recipients)
+{
+	struct selected_message *message =
+	        array_add(&selection->messages, &selection->count, sizeof *message);
+
+	memcpy(message->id, id, sizeof message->id);
+	message->has_other_recipients = has_other_recipients;
+}
+
+struct filtering {
+	const struct quarantine_filter *filter;
+	struct selection *selection;
+};
+
+static void add_if_selected(void *context, struct quarantine_envelope envelope, bool has_content)
+{
+	struct filtering *filtering = context;
+	unsigned count = count_matches(filtering->filter, envelope);
+
+	(void)has_content;
+	if (count > 0)
+		add_message(filtering->selection, envelope.records[0].id, count < envelope.count);
+}
+
+/* --- By ID --- */
+
+/* Selects the one message whose ID contains `part`, or prints an error. */
+static enum exit_status add_by_id(struct quarantine_ids ids, const char *part, struct selection *selection)
+{
+	const char *found = NULL;
+
+	if (strlen(part) < ID_PART_MIN)
+		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
+		        _("\"%s\" is too short: use at least 4 characters of the ID"), part);
+	for (unsigned i = 0; i < ids.count; i++) {
+		if (strstr(ids.list[i], part) == NULL)
+			continue;
+		if (found != NULL)
+			return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
+			        _("several messages match %s: use more of the ID"), part);
+		found = ids.list[i];
+	}
+	if (found == NULL)
+		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
+		        _("no quarantined message matches %s"), part);
+	add_message(selection, found, false);
+	return EXIT_OK;
+}
+
+/* Selects the IDs in the arguments or, without any, every message, even if its envelope is damaged. */
+static enum exit_status select_by_id(const struct cli *cli, struct selection *selection)
+{
+	struct quarantine_ids ids;
+	enum exit_status status = EXIT_OK;
+
+	if (!quarantine_read_ids(&cli->paths, &ids) && errno != ENOENT)
+		return fail_file(cli->paths.ingress);
+	for (unsigned i = 0; i < cli->argc && status == EXIT_OK; i++)
+		status = add_by_id(ids, cli->argv[i], selection);
+	for (unsigned i = 0; i < ids.count && cli->argc == 0; i++)
+		add_message(selection, ids.list[i], false);
+	free(ids.list);
+	return status;
+}
+
+enum exit_status quarantine_select(
+        const struct cli *cli, const struct quarantine_filter *filter, struct selection *out)
+{
+	*out = (struct selection){.count = 0};
+	if (!filter->has_criteria)
+		return select_by_id(cli, out);
+	if (!quarantine_list(&cli->paths, add_if_selected, &(struct filtering){filter, out}))
+		return fail_file(cli->paths.ingress);
+	return EXIT_OK;
+}
