@@ -234,7 +234,8 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	else if (json_array_size(new) > 0 && strcmp(setting, "dns_command") == 0)
 		print("%s", _("To see which records meshd will change, run:\n"
 		              "  meshctl dns\n"));
-	else if (json_array_size(new) > 0 && strcmp(setting, "alert_to") == 0)
+	else if (json_array_size(new) > 0 && strcmp(setting, "alert_to") == 0 &&
+	         strchr(line_field(new, 0, "value"), '@') != NULL)
 		print(_("meshd is sending a test alert to %s.\n"
 		        "If it doesn't arrive, check your mail server's log and run:\n"
 		        "  meshctl status\n"),

@@ -4,6 +4,7 @@
 import contextlib
 import email
 import email.policy
+import functools
 import hashlib
 import json
 import shutil
@@ -324,6 +325,29 @@ def test_offline_alert_and_its_recovery_notice_go_only_to_the_postmaster(job, re
         job("alert", kind="resolved", **alert)
     assert len(received) == 2
     assert all("postmaster@ana.test" in email.message_from_bytes(each)["To"] for each in received)
+
+
+@pytest.mark.parametrize(
+    "settings, recipients",
+    [
+        ("", ["postmaster@ana.test"]),
+        ("alert_to Ana@ELSEWHERE.test", ["Ana@elsewhere.test", "postmaster@ana.test"]),
+        ("alert_command /bin/false", ["postmaster@ana.test"]),
+        ("alert_command /bin/true", []),
+        ("alert_command /bin/false\nalert_to none", []),
+    ],
+)
+def test_postmaster_gets_each_alert_that_no_command_delivers(job, request, settings, recipients):
+    texts = {"domains": "ana.test\nalpha.test\n"}
+    texts["meshd.conf"] = f"name ana\nvpn_address {LOCAL}\nresolvers 127.0.0.1\n{settings}\n"
+    for name, text in texts.items():
+        path = f"{sandbox.SCRATCH}/etc/meshd/test/{name}"
+        request.addfinalizer(functools.partial(sandbox.write, path, sandbox.read(path)))
+        sandbox.write(path, text)
+    received = []
+    with serving(scripted({}, received), "127.0.0.1", connections=2):
+        job("alert", subjects=["ana.test"], kind="firing", wants_local_copy=True)
+    assert [email.message_from_bytes(each)["To"] for each in received] == recipients
 
 
 def test_quarantine_notice_goes_to_the_postmaster(job):

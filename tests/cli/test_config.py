@@ -32,6 +32,18 @@ def test_stores_unicode_domains_in_ascii(server, line):
     assert "xn--" not in server.read("meshd.conf")
 
 
+def test_alert_address_may_have_upper_case_or_be_none(server):
+    assert "test alert to Me@Other.EXAMPLE" in server.ok("config", "set", "alert_to", "Me@Other.EXAMPLE")
+    assert server.ok("config", "set", "alert_to", "none").endswith("+ alert_to none\n")
+    assert "postmaster" not in server.ok("domain", "add", "first.example")
+    assert "own domain first.example" in server.refuses("config", "set", "alert_to", "Me@FIRST.example")
+
+
+def test_adding_the_first_domain_names_the_alert_address(server):
+    assert "postmaster@z.example" in server.ok("domain", "add", "Z.example", "a.example")
+    assert "postmaster" not in server.ok("domain", "add", "b.example")
+
+
 def test_does_not_mistake_a_command_for_a_domain(server):
     server.ok("config", "set", "alert_command", "/bin/to@ñandú.example")
     assert "ñandú" in server.read("meshd.conf")

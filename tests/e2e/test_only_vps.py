@@ -18,7 +18,7 @@ from tests.support.sandbox import wait_until
 from tests.support.terminal import Terminal
 from tests.support.world import EXTERNAL_SENDER, NET, REGISTRAR, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=240), pytest.mark.ordered]
 
 DAY_MINUTES = 24 * 60
 
@@ -122,6 +122,33 @@ def test_a_failing_alert_command_shows_in_status(community):
     wait_until_green(community)
 
 
+def postmaster_alerts(community, name=""):
+    texts = (each.text for each in mailbox_messages(community["luz"]))
+    return with_subject(texts, rf"\[ALERT [^]]*{name}")
+
+
+def problems(community):
+    """Retests luz. Returns the codes of her problems, and of whatever would send an alert."""
+    causes = {each["cause"] for each in community.check("luz")["alert_subjects"]}
+    return causes | {each["code"] for each in community.findings("luz") if each["needs_action"]}
+
+
+def failed_alerts(community):
+    return community["luz"].sh("meshctl check; meshctl log").count("alert not sent")
+
+
+def test_an_alert_that_a_dead_mail_server_cannot_take_is_not_a_second_problem(community, clock):
+    community["luz"].sh("systemctl stop postfix")
+    wait_until("the server is down", lambda: problems(community) == {"mta_down"}, SECONDS, 2)
+    clock.skip_with_ingress(11)
+    wait_until("the alert fails", lambda: failed_alerts(community), SECONDS, 2)
+    assert problems(community) == {"mta_down"}
+    community["luz"].sh("systemctl start postfix")
+    wait_until_green(community)
+    assert postmaster_alerts(community) == postmaster_alerts(community, LUZ)
+    community["luz"].sh("rm -f /var/home/*/Maildir/new/*")
+
+
 @pytest.mark.remedy("outbound_delayed")
 def test_alerts_when_a_receiver_keeps_deferring_everything(community, clock):
     luz, subject = community["luz"], r"\[ALERT outbound_delayed]"
@@ -161,17 +188,19 @@ def test_alerts_when_last_outside_message_is_too_old(community, clock):
     skip_days(community, clock, 2)
     community.wait_for_finding("luz", "relay_unreached")
     community.wait_for_status("luz", "received outside mail 4d")
-    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     clock.skip_with_ingress(11)
+    wait_until("the postmaster has it", lambda: postmaster_alerts(community, "relay_unreached"), SECONDS, 1)
+    community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")
     (alert,) = wait_until("the alert arrives", alerts, SECONDS, interval=1)
+    assert len(postmaster_alerts(community, "relay_unreached")) == 1
     assert f"postmaster@{LUZ}" in alert.partition("\n\n")[2]
 
 
 def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
-    luz = community["luz"]
+    luz, earlier_failures = community["luz"], failed_alerts(community)
 
     def alerts():
-        return with_subject((each.text for each in mailbox_messages(luz)), rf"\[ALERT [^]]*{LUZ}")
+        return postmaster_alerts(community, LUZ)
 
     community["vps"].sh("iptables -I INPUT -p tcp -j REJECT --reject-with tcp-reset")
     community.wait_for_finding("luz", "relay_not_connected")
@@ -179,9 +208,7 @@ def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
     assert not {"reachability", "home"} & {each["stage"] for each in stages if each["state"] == "verified"}
     clock.skip_with_ingress(11)
     wait_until("the postmaster has the alert", alerts, SECONDS, interval=1)
-    wait_until(
-        "a retry fails", lambda: luz.sh("meshctl check; meshctl log").count("alert not sent") > 1, SECONDS
-    )
+    wait_until("a retry fails", lambda: failed_alerts(community) > earlier_failures + 1, SECONDS)
     assert len(alerts()) == 1 and EXTERNAL_SENDER not in luz.sh("postqueue -j")
 
 
@@ -194,6 +221,19 @@ def test_the_documented_push_command_delivers_that_alert(community):
             connection.sendall(b"HTTP/1.1 204 No Content\r\n\r\n")
             request = connection.makefile().read()
     assert request.startswith("POST /TOPIC ") and "vps" in request
+
+
+def test_an_alert_that_is_forwarded_to_a_dead_exit_is_not_a_second_problem(community, clock):
+    luz = community["luz"]
+    luz.sh(f"echo 'postmaster: marta, {EXTERNAL_SENDER}' >/etc/aliases; newaliases")
+    luz.sh("meshctl config unset alert_to; meshctl config unset alert_command; rm /var/home/*/Maildir/new/*")
+    before = problems(community)
+    clock.skip_with_ingress(DAY_MINUTES + 1)
+    community.wait_for_output("luz", "meshctl check >/dev/null; postqueue -j", "451 4.4.1")
+    clock.skip_with_ingress(3 * 60)
+    assert problems(community) == before
+    (reminder,) = postmaster_alerts(community)
+    assert "Daily reminder" in reminder and luz.sh("postqueue -j").count(EXTERNAL_SENDER) == 1
 
 
 def test_the_documented_pipelines_ask_for_one_secret_at_a_time(community):

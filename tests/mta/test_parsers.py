@@ -161,6 +161,12 @@ class TestPostfixQueue:
         assert (stats["deferral"], stats["count"], stats["oldest_s"]) == ("connection", 3, 1)
         assert (home["stuck"]["times_s"], home["others"]["times_s"]) == ([1, 2], [3, 4])
 
+    @pytest.mark.parametrize("sender, count", [("MAILER-DAEMON", 0), ("a@far.test", 1)])
+    def test_a_stuck_alert_is_not_stuck_mail(self, read, sender, count):
+        to = {"address": "postmaster@luz.test", "delay_reason": "maildir delivery failed: over quota"}
+        home = read(json.dumps({**self.queued_at(1), "sender": sender, "recipients": [to]}), "home")
+        assert len(home["domains"]) == len(home["stuck"]["times_s"]) == count
+
     def test_lists_each_message_once(self, read):
         lines = read(2 * listing("postfix-3.7.json"), "directions")
         assert [line.split()[0] for line in lines if " true " in line] == [

@@ -339,7 +339,8 @@ def test_all_mail_arrived_with_original_client_address(friends):
         assert set(mailboxes) == {re.sub(r".*@(\w+).*", r"\1/marta", friends.mail.sent[number])}
     for member in friends.members.values():
         for message in mailbox_messages(member):
-            assert f"[{EXTERNAL}]" in re.search(r"^Received: .*", message.text, re.M)[0]
+            is_alert = "\nFrom: meshd <" in message.text
+            assert is_alert or f"[{EXTERNAL}]" in re.search(r"^Received: .*", message.text, re.M)[0]
 
 
 def test_every_documented_command_was_run(friends):

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Decides when to alert the operator. Does nothing unless `alert_to` or `alert_command` is set.
+ * Decides when to alert the operator. Without an address in `alert_to` or an `alert_command`, alerts go only
+ * to the local postmaster. Does nothing if there is no such postmaster either, or `alert_to` is "none".
  *
  * One alert is sent once a subject (alert_subject.h) has been failing for ALERT_DELAY_S, and another when it
  * recovers. A brief recovery pauses that timer instead of resetting it. Subjects that are due together, or
@@ -55,6 +56,9 @@ enum {
  *   ABSENT     NOBODY              the delay is paused; deleted silently if it stays absent
  *   ABSENT     any other           if it stays absent, that audience gets a recovery notice; then deleted
  *
+ * If the postmaster is the only destination, POSTMASTER counts as OPERATOR. A destination that is set later
+ * therefore gets the alerts that are still open.
+ *
  * The audience returns to NOBODY if the problem gets worse, or reappears after ALERT_HIDDEN_MS.
  * A weekly alert instead keeps its audience, and is not deleted, until ALERT_WEEK_S after it was sent.
  */
@@ -66,7 +70,7 @@ enum alert_condition {
 
 enum alert_audience {
 	AUDIENCE_NOBODY,
-	AUDIENCE_POSTMASTER, /* sending failed, so only the local postmaster has a copy */
+	AUDIENCE_POSTMASTER, /* only the local postmaster has it */
 	AUDIENCE_OPERATOR,   /* it reached `alert_to` or `alert_command` */
 };
 
@@ -101,9 +105,10 @@ struct alert_destination {
 struct alerts {
 	struct alert *list; /* sorted by ID */
 	unsigned count;
-	struct alert_destination verified;   /* where the last alert went; empty if sending failed */
-	struct alert_destination in_request; /* destination of the pending job; not persisted */
-	enum alert_kind kind_in_request;     /* kind of the pending job; not persisted */
+	struct alert_destination verified;       /* where the last alert went; empty if sending failed */
+	struct alert_destination in_request;     /* destination of the pending job; not persisted */
+	enum alert_kind kind_in_request;         /* kind of the pending job; not persisted */
+	enum alert_audience audience_in_request; /* whom that job reaches if it succeeds; not persisted */
 };
 
 /* Frees the contents of `alerts`. */
