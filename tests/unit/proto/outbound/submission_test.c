@@ -149,6 +149,10 @@ static void rewrites_all_but_local_and_null_senders(void **state)
 	        {"a@else.test", "postmaster@luz.test"},
 	        {"root@mail.luz.test", "postmaster@luz.test"},
 	        {"\"a@else.test\"@luz.test", "postmaster@luz.test"},
+	        {"a%else.test@luz.test", "postmaster@luz.test"},
+	        {"else.test!a@luz.test", "postmaster@luz.test"},
+	        {"a@else.test@luz.test", "postmaster@luz.test"},
+	        {"a,b@luz.test", "postmaster@luz.test"},
 	        {"root", "postmaster@luz.test"},
 	        {"a\rb@luz.test", "postmaster@luz.test"},
 	};
