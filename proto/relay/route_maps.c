@@ -73,13 +73,16 @@ bool route_maps_on_result(struct route_maps *maps, struct context *ctx, struct r
 		                     .code = EVENT_MAPS_FAILED, .cause = "routes", .reason = *seen->reason});
 	if (seen->failures > 0)
 		return false;
-	maps->written_generation = maps->sent_generation;
+	bool has_changed = maps->written_generation != maps->sent_generation;
 
+	maps->written_generation = maps->sent_generation;
 	routes_purge(routes, maps->written_generation);
 	for (unsigned i = 0; i < result->route_maps.count; i++)
 		routes_import(routes, ctx, &result->route_maps.unlisted[i]);
 	routes_end_import(routes);
-	context_event(
-	        ctx, &(struct event){.code = EVENT_MAPS_WRITTEN, .cause = "routes", .count = routes->count});
+	if (has_changed)
+		context_event(
+		        ctx, &(struct event){
+		                     .code = EVENT_MAPS_WRITTEN, .cause = "routes", .count = routes->count});
 	return true;
 }

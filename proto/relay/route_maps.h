@@ -4,7 +4,7 @@
  *
  * Each write contains the whole table, and only one is in flight at a time. Changes therefore coalesce, and
  * one friend's churn delays another friend's change by at most one write. Failed writes are retried with a
- * backoff of 1 to 60 s.
+ * backoff of 1 to 60 s. `meshctl check` also causes a write, which repairs any damage.
  *
  * Domains found in the maps but not in the route table are kept and imported, since their queued mail would
  * otherwise bounce.

@@ -5,13 +5,15 @@
  *   relay_domains.lmdb, transport.lmdb, probe.lmdb   for Postfix; see proto/relay/lookup_tables.h
  *   milter/routes                                    for the milter; see agent/milter/route_file.h
  *   routes, recipient_lists                          see store/codec/route_lines.h
+ *   routes.spare, recipient_lists.spare              copies, for when those two are missing or cut short
  *   writer.lock                                      every writer holds it with flock()
  *
- * Each update first stores `routes` or `recipient_lists`, and then generates all tables from those two files,
- * so it also repairs a damaged table or an interrupted update.
+ * Each update first stores `routes` and `recipient_lists`, and then generates all tables from those two
+ * files, so it also repairs a damaged file or an interrupted update. It touches no file that is already
+ * correct.
  *
- * If `routes` is lost, only relay_tables_restore() writes anything: missing tables make Postfix defer mail,
- * whereas empty ones would route queued mail by MX (SPEC 12.1).
+ * If `routes` and its spare are lost, only relay_tables_restore() writes anything: missing tables make
+ * Postfix defer mail, whereas empty ones would route queued mail by MX (SPEC 12.1).
  *
  * Each function sets the umask to 022. On failure, it returns false and sets `error`.
  */

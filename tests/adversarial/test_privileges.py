@@ -128,7 +128,7 @@ def copied_route(rosa):
     rosa.sh("meshctl relay-config")
     assert rosa.read(f"{QUEUE}/routes") == f"{ROUTE}\n"
     yield
-    rosa.sh(f"rm {QUEUE}/routes*; : >{VAR}/tables/routes")
+    rosa.sh(f"rm {QUEUE}/routes*; truncate -s 0 {VAR}/tables/routes*")
 
 
 @pytest.fixture

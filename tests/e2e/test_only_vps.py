@@ -101,6 +101,17 @@ def test_unusual_but_valid_dns_stays_green(community):
     assert community.status("luz")["outbound"]["spf"][0]["state"] == "verified"
 
 
+def test_bounces_for_senders_with_routing_characters_reach_the_postmaster(community):
+    luz, senders = community["luz"], [f"marta%x.example@{LUZ}", f"x.example!marta@{LUZ}"]
+    for sender in senders:
+        luz.run("sendmail", "-f", sender, "nico@mistyped.example", input="Subject: mistyped\n\n")
+
+    def bounces():
+        return [each for each in mailbox_messages(luz) if "Subject: mistyped" in each.text]
+
+    wait_until("both bounce", lambda: len(bounces()) == len(senders), SECONDS)
+
+
 def test_a_vps_that_starts_without_a_resolver_still_accepts_mail(community):
     vps = community["vps"]
     resolvers = vps.read("/etc/resolv.conf")
@@ -185,9 +196,12 @@ def test_alerts_when_last_outside_message_is_too_old(community, clock):
     def alerts():
         return with_subject(community.mail.inbox(), r"\[ALERT [^]]*relay_unreached")
 
+    # Otherwise the restart would postpone the alert on the monotonic clock, which this test cannot skip.
+    community.run("luz", "meshctl config set alert_to none")
     skip_days(community, clock, 2)
     community.wait_for_finding("luz", "relay_unreached")
     community.wait_for_status("luz", "received outside mail 4d")
+    community.run("luz", "meshctl config unset alert_to")
     clock.skip_with_ingress(11)
     wait_until("the postmaster has it", lambda: postmaster_alerts(community, "relay_unreached"), SECONDS, 1)
     community.run("luz", f"meshctl config set alert_to {EXTERNAL_SENDER}")

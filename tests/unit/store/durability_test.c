@@ -26,7 +26,7 @@
 #define ROUTE " active 10.66.0.21 25 0707070707070707070707070707070707070707070707070707070707070707\n"
 #define MESSAGE "Subject: kept\n"
 
-enum { SYNCS_MAX = 8 };
+enum { SYNCS_MAX = 16 };
 
 static struct disk {
 	char root[32];
@@ -202,6 +202,7 @@ static const char *sync_tables(const char *routes)
 
 	strcpy(paths.var, disk.root);
 	unlink(path_join(disk.root, "tables/routes").text);
+	unlink(path_join(disk.root, "tables/routes.spare").text);
 	fail_sync(0);
 	assert_int_equal(pipe(disk.pipe), 0);
 	assert_true(relay_tables_restore(&paths, text_bytes(routes), &error));
@@ -216,11 +217,12 @@ static const char *sync_tables(const char *routes)
 static void syncs_each_of_the_relays_tables_before_writing_the_next(void **state)
 {
 	(void)state;
-	assert_string_equal(
-	        sync_tables(""), ".routes.new tables .table.new .table.new .table.new .routes.new milter ");
+	assert_string_equal(sync_tables(""), ".routes.spare.new tables .routes.new tables "
+	                                     ".recipient_lists.spare.new tables .recipient_lists.new tables "
+	                                     ".table.new .table.new .table.new .routes.new milter ");
 	sync_tables("old.test" ROUTE);
 	assert_string_equal(sync_tables("new.test" ROUTE),
-	        ".routes.new tables relay_domains.lmdb transport.lmdb "
+	        ".routes.spare.new tables .routes.new tables relay_domains.lmdb transport.lmdb "
 	        ".routes.new milter relay_domains.lmdb ");
 }
 

@@ -17,6 +17,9 @@ static void writes_only_after_a_change(void **state)
 	writes = rig.record.jobs[JOB_ROUTE_MAPS];
 	rig_pass_hours(72);
 	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], writes);
+	tasks_trigger(&rig.core->ctx, ON_CHECK); /* in case a table is damaged */
+	rig_pass(60);
+	assert_int_equal(rig.record.jobs[JOB_ROUTE_MAPS], writes + 1);
 }
 
 static void a_member_that_does_not_relay_writes_nothing(void **state)
