@@ -31,15 +31,17 @@ from tests.soak.community import (
     send_signal,
 )
 from tests.support.community import INGRESS, RELAY
+from tests.support.sandbox import wait_until
 from tests.support.world import NET, RESOLVER, add_address
 
 PAUSE_SECONDS = (2, 8)  # between fault start times
 _REST_SECONDS = 3  # between two faults on the same member
 _OVERRUN_SECONDS = 15  # how long a fault may run past the end of the plan
 _WORKER_WAIT_SECONDS = 8  # how long kill_milters() waits for a session
-OUTAGE, OUTAGE_SECONDS = "long-dead-ingress", 150  # begins each plan; outlasts rules.GREEN_SECONDS
+_BACKLOG_WAIT_SECONDS = 300  # only reached on failure; other faults may hold up the relays
+OUTAGE, OUTAGE_SECONDS = "full-quarantine", 150  # begins each plan; outlasts rules.GREEN_SECONDS
 REASSIGNMENT = "reassigned-address"
-# All within 18 days of each other, because a 30-day jump would legitimately expire the quarantine.
+# All within 18 days of each other, because a 30-day jump would legitimately expire queued mail.
 _CLOCK_OFFSETS = ("+90", "-90", "+2h", "-2h", "+3d", "-3d", "+9d", "-9d")
 
 
@@ -54,6 +56,7 @@ class Fault:
     also_occupies: tuple = ()  # other members to keep free of concurrent faults
     # if set, the fault stops a home's mail, and status must report it within this time
     noticed_seconds: int = 0
+    large_spam: int = 0  # how many large, unwanted messages to send to the home during the fault
 
 
 @dataclasses.dataclass
@@ -288,6 +291,24 @@ def lost_ingress_store(c, injection):
     c.start(injection.member)
 
 
+def full_quarantine(c, injection):
+    """An outage whose backlog overflows the quarantine. The operator then restores the default size."""
+    machine = c[injection.member]
+    log = f"{INGRESS_STATE}/messages.log"
+
+    def delivers_while_full():
+        lines = machine.sh(f"tail -c +{start} {log}", check=False)
+        return '"delivered"' in lines.partition('"quarantine-full"')[2]
+
+    machine.sh("meshctl config set quarantine forever 1")
+    start = int(machine.sh(f"cat {log} 2>/dev/null | wc -c")) + 1
+    yield from dead_ingress(c, injection)
+    try:
+        wait_until("wanted mail passes the full quarantine", delivers_while_full, _BACKLOG_WAIT_SECONDS, 1)
+    finally:
+        machine.sh("meshctl config unset quarantine")
+
+
 def restored_backup(c, injection):
     """Restores the initial keys, configuration, VPN and state. The queue survives, as if on another disk."""
     name, machine = injection.member, c[injection.member]
@@ -360,6 +381,9 @@ FAULTS = {
     "blocked-friend": Fault(blocked_friend, HONEST),
     "flood": Fault(flood, (SYBIL,)),
     "long-dead-ingress": Fault(dead_ingress, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45),
+    OUTAGE: Fault(
+        full_quarantine, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45, large_spam=16
+    ),
     "long-full-disk": Fault(full_disk, tuple(HOMES), (60, 70), noticed_seconds=45),
     "long-dead-server": Fault(
         dead_mail_server, tuple(HOMES), (135, 145), kills_mta=True, noticed_seconds=120

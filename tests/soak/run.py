@@ -152,6 +152,8 @@ class Soak:
             for _ in range(OUTAGE_MESSAGES if injection.fault.noticed_seconds else 0):
                 for kind in ("plain", "spam"):  # only queued mail gets into the quarantine
                     self._mail.send(self.second, [kind], HOMES[injection.member])
+            for _ in range(injection.fault.large_spam):
+                self._mail.send(self.second, ["spam"], HOMES[injection.member], is_large=True)
             time.sleep(injection.seconds)
             self._look_for_crashes(injection.member)
             injection.repair_began = self.second

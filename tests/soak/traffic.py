@@ -53,6 +53,7 @@ _QUEUE_FILES = (
 _SEARCH_AFTER_SECONDS = 20  # for a message that has not turned up
 _MISSES_MAX = 4  # consecutive searches, since one can miss a message in transit
 _ENVELOPE_BYTES = 2048
+_LARGE_LINES = 4000  # four such messages exceed 1 MiB
 
 
 @dataclasses.dataclass
@@ -187,15 +188,17 @@ class Traffic:
         names = {"spam": FILTERED_HOMES, "dane": POOL_HOMES}.get(kind, HOMES)
         domains = [HOMES[name] for name in self._community.present(names)]
         user = UNKNOWN_USER if kind == "typo" else chance.choice(USERS)
-        (line_count,) = chance.choices((3, 100, 4000), (14, 5, 1))
+        (line_count,) = chance.choices((3, 100, _LARGE_LINES), (14, 5, 1))
         return Message(
             number, kind, f"{user}@{domain or chance.choice([*domains, SHOP])}", line_count, second
         )
 
-    def send(self, second, kinds=tuple(KINDS), domain=None):
+    def send(self, second, kinds=tuple(KINDS), domain=None, is_large=False):
         """Hands the next message to its sender's MTA."""
         with self._numbering:
             message = self._compose(second, kinds, domain)
+            if is_large:
+                message.line_count = _LARGE_LINES
             self._messages.append(message)
         if message.kind == "exim":
             options = ("-odb", "-oi", "-f", message.sender)
