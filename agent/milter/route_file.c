@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/milter/route_file.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -31,6 +32,20 @@ static bool has_address(struct bytes table, const char *local_part, size_t lengt
 	return find(table, pattern).data != NULL;
 }
 
+/* Applies the matching rules of SPEC 8.10. We do not know the home's delimiter, so we try them all. */
+static bool is_listed(struct bytes table, const char *local_part, const char *domain)
+{
+	size_t length = strlen(local_part);
+
+	if (local_part_check(local_part, length) != RESULT_OK)
+		return true;
+	for (size_t end = 1; end <= length; end++) {
+		if (!isalnum((unsigned char)local_part[end]) && has_address(table, local_part, end, domain))
+			return true;
+	}
+	return false;
+}
+
 bool route_file_parse(
         struct bytes table, const char *local_part, const char *domain, struct milter_route *out)
 {
@@ -54,8 +69,7 @@ bool route_file_parse(
 	if ((!out->is_over_quota && !field_is(line.fields[STATE], "open")) ||
 	        (!out->is_listed && !field_is(line.fields[RECIPIENTS], "listed")))
 		return false;
-	out->is_listed = out->is_listed || has_address(table, local_part, strlen(local_part), domain) ||
-	                 has_address(table, local_part, strcspn(local_part, "+"), domain);
+	out->is_listed = out->is_listed || is_listed(table, local_part, domain);
 	return route_lines_parse_next_hop(&line, NEXT_HOP, &out->next_hop, &out->size_limit);
 }
 

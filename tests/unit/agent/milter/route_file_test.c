@@ -56,6 +56,16 @@ static void a_listed_recipient_may_have_an_extension(void **state)
 	(void)state;
 	assert_true(is_listed("marta") && is_listed("marta+shop") && is_listed("a+b"));
 	assert_false(is_listed("arta") || is_listed("a") || is_listed("pepe") || is_listed("+marta"));
+	assert_true(is_listed("marta-shop") && is_listed("marta_x+y") && is_listed("marta=") &&
+	            is_listed("a+b-c"));
+	assert_false(is_listed("martas") || is_listed("marta2") || is_listed("pepe-marta"));
+}
+
+/* SPEC 8.10 */
+static void a_name_that_no_list_can_hold_counts_as_listed(void **state)
+{
+	(void)state;
+	assert_true(is_listed("josé") && is_listed("#ops") && is_listed("a b"));
 }
 
 static void missing_file_means_no_route(void **state)
@@ -65,4 +75,5 @@ static void missing_file_means_no_route(void **state)
 }
 
 UNIT_MAIN(T(parses_next_hop_and_quota_state), T(route_requires_a_complete_line),
-        T(a_listed_recipient_may_have_an_extension), T(missing_file_means_no_route))
+        T(a_listed_recipient_may_have_an_extension), T(a_name_that_no_list_can_hold_counts_as_listed),
+        T(missing_file_means_no_route))
