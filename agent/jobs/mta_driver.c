@@ -8,7 +8,7 @@
 /* Shorter than the worker's timeout, so that the error is attributed to the driver. */
 enum { DRIVER_TIMEOUT_MS = WORKER_TIMEOUT_MS - 5000 };
 
-/* Returns the driver for a job. A remote server gets MTA_OTHER, which only reads the `recipients` file. */
+/* Returns the driver for a job. A remote server gets MTA_OTHER, which lists nothing. */
 static const char *driver_name(const struct config *config, enum job type)
 {
 	if (type != JOB_RECIPIENTS && type != JOB_HOME_QUEUE && type != JOB_HOME_FLUSH)

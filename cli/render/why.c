@@ -49,6 +49,27 @@ static const struct code_text route_texts[] = {
         {NULL, NULL},
 };
 
+static const struct code_text own_list_texts[] = {
+        {"in_use",
+                N_("Your relays are sent a recipient list. During an outage, they defer other addresses.")},
+        {"none",
+                N_("Your relays have no recipient list. During an outage, they queue mail for any address.")},
+        {"too_large", N_("Your relays have no recipient list, because it is too large.")},
+        {NULL, NULL},
+};
+
+static const struct code_text friend_list_texts[] = {
+        {"in_use", N_("This relay has a recipient list. During an outage, it defers other addresses.")},
+        {"none", N_("This relay has no recipient list. During an outage, it queues mail for any address.")},
+        {NULL, NULL},
+};
+
+static void print_recipient_list(FILE *out, const json_t *holder, const struct code_text *texts)
+{
+	if (json_object_get(holder, "recipient_list") != NULL)
+		print_wrapped(out, 0, code_text_get(texts, field_text(holder, "recipient_list")));
+}
+
 /* Prints the state of a stage, padded to STAGE_COLUMN. An unknown state is printed as "untested". */
 static void print_state(FILE *out, const json_t *stage)
 {
@@ -156,6 +177,8 @@ void render_why(FILE *out, const json_t *view)
 		fprintf(out, _("On this relay: %s\n"), code_text_get(route_texts, route_state));
 	print_relay_lines(out, view);
 	print_queue_lifetimes(out, view);
+	print_recipient_list(out, own, own_list_texts);
+	print_recipient_list(out, view, friend_list_texts);
 	print_listing_lines(out, view);
 	print_old_mx(out, own);
 }

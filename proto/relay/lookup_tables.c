@@ -208,11 +208,6 @@ static void add_probes(struct lookup_table *probe, const struct stored_routes *r
 
 /* --- The milter's table --- */
 
-static bool has_catch_all(const char *local_parts)
-{
-	return strncmp(local_parts, "*\n", 2) == 0 || strstr(local_parts, "\n*\n") != NULL;
-}
-
 static void append_addresses(struct buffer *out, const struct recipient_list *list)
 {
 	for (const char *line = list->local_parts, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
@@ -234,7 +229,7 @@ static char *milter_table(
 		if (route != NULL) {
 			known[route - routes->list].has_list = true;
 			known[route - routes->list].has_catch_all |=
-			        has_catch_all(lists->lists[i].local_parts);
+			        local_parts_have_catch_all(lists->lists[i].local_parts);
 		}
 	}
 	buffer_append_texts(&out, "# Written by meshd.\n");

@@ -1,8 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/reports/local_recipients.h"
 
+enum { LIST_OVERHEAD_BYTES = 256 }; /* charged for each list, so that the number of lists is bounded too */
+
+size_t recipients_table_bytes(const char *domain, struct bytes local_parts)
+{
+	size_t domain_bytes = strlen("@") + strlen(domain);
+	size_t bytes = LIST_OVERHEAD_BYTES + local_parts.length;
+	struct bytes local_part;
+
+	while (domains_next(&local_parts, &local_part))
+		bytes += domain_bytes;
+	return bytes;
+}
+
+enum list_state local_recipients_state(const struct local_recipients *local, const char *domain)
+{
+	const struct recipient_list *list = recipient_lists_find(&local->lists, domain);
+
+	if (!local->is_known)
+		return LIST_UNKNOWN;
+	if (list == NULL || local_parts_have_catch_all(list->local_parts))
+		return LIST_NONE;
+	return domain_list_contains(&local->too_large, domain) ? LIST_TOO_LARGE : LIST_IN_USE;
+}
+
 void local_recipients_fini(struct local_recipients *local)
 {
+	domain_list_fini(&local->too_large);
 	recipient_lists_fini(&local->lists);
 	feeds_fini(&local->feeds);
 }
@@ -76,15 +101,41 @@ static bool lists_equal(const struct recipient_lists *a, const struct recipient_
 	return true;
 }
 
+/* Finds the lists that exceed one message or, in the order in which they are sent, a relay's storage. */
+static void find_too_large(struct local_recipients *local)
+{
+	size_t stored_bytes = 0;
+
+	domain_list_fini(&local->too_large);
+	for (unsigned i = 0; i < local->lists.count; i++) {
+		const struct recipient_list *list = &local->lists.lists[i];
+		struct bytes local_parts = local_parts_of(list);
+		size_t bytes = stored_bytes + recipients_table_bytes(list->domain, local_parts);
+
+		if (local_parts.length <= RECIPIENTS_BYTES_MAX && bytes <= RECIPIENTS_TABLE_BYTES_MAX)
+			stored_bytes = bytes;
+		else if (!local_parts_have_catch_all(list->local_parts))
+			domain_list_add(&local->too_large, text_bytes(list->domain));
+	}
+}
+
 void local_recipients_on_result(struct local_recipients *local, const struct job_result *result)
 {
-	const struct recipient_lists *listed = &result->recipients; /* empty after an error */
+	const struct recipient_lists *listed = &result->recipients.listed; /* empty after an error */
+	bool has_failed = result->error != JOB_OK;
+	enum recipients_problem problem = has_failed ? RECIPIENTS_DRIVER_FAILED : result->recipients.problem;
 
+	local->is_known = true;
+	local->is_problem_repeated = problem == local->problem;
+	local->problem = problem;
+	local->bad_line = result->recipients.line;
+	local->reason = has_failed ? result->reason : result->recipients.reason;
 	if (lists_equal(&local->lists, listed))
 		return;
 	recipient_lists_fini(&local->lists);
 	for (unsigned i = 0; i < listed->count; i++)
 		recipient_lists_add(
 		        &local->lists, listed->lists[i].domain, local_parts_of(&listed->lists[i]));
+	find_too_large(local);
 	local->generation++;
 }

@@ -16,12 +16,37 @@
 #include "proto/reports/relay_status.h"
 #include "proto/task.h"
 
+/* What a relay stores for one friend: about 40,000 addresses of 25 characters. */
+enum { RECIPIENTS_TABLE_BYTES_MAX = 1024 * 1024 };
+
+/* Whether a domain's recipients are restricted during an outage. */
+enum list_state {
+	LIST_UNKNOWN, /* nothing has been listed yet */
+	LIST_IN_USE,
+	LIST_NONE, /* no list, or one with a catch-all */
+	LIST_TOO_LARGE,
+};
+
 /* Zero-initialize before use. */
 struct local_recipients {
-	struct recipient_lists lists; /* from the latest listing; empty if that failed */
-	uint64_t generation;          /* changes with `lists` */
+	/* From the latest listing */
+	struct recipient_lists lists;
+	struct domain_list too_large; /* the domains whose lists relays cannot use */
+	enum recipients_problem problem;
+	uint32_t bad_line;
+	struct reason reason;
+	bool is_problem_repeated; /* the listing before had the same problem */
+	bool is_known;            /* there has been a listing */
+
+	uint64_t generation; /* changes with `lists` */
 	struct feeds feeds;
 };
+
+/* Returns the size of a list in a relay's tables, where each entry repeats the domain. */
+size_t recipients_table_bytes(const char *domain, struct bytes local_parts);
+
+/* Returns the state of a local domain's list. */
+enum list_state local_recipients_state(const struct local_recipients *local, const char *domain);
 
 /* Frees the lists and the feeds. */
 void local_recipients_fini(struct local_recipients *local);

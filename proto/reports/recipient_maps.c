@@ -9,9 +9,7 @@
 
 enum {
 	SWEEP_INTERVAL_MS = 60 * 1000,
-	FRIEND_BYTES_MAX = 1024 * 1024, /* about 40,000 addresses of 25 characters */
-	TOTAL_BYTES_MAX = 16 * FRIEND_BYTES_MAX,
-	LIST_OVERHEAD_BYTES = 256, /* charged for each list, so that the number of lists is bounded too */
+	TOTAL_BYTES_MAX = 16 * RECIPIENTS_TABLE_BYTES_MAX,
 };
 
 struct stored_recipients {
@@ -53,21 +51,16 @@ static struct buffer valid_local_parts(struct bytes lines)
 	return valid;
 }
 
-/* Returns the size of a list in the MTA's tables, where each entry repeats the domain. */
-static size_t table_bytes_of(const char *domain, struct bytes local_parts)
-{
-	size_t domain_bytes = strlen("@") + strlen(domain);
-	size_t bytes = LIST_OVERHEAD_BYTES + local_parts.length;
-	struct bytes local_part;
-
-	while (domains_next(&local_parts, &local_part))
-		bytes += domain_bytes;
-	return bytes;
-}
-
 static struct friend_recipients *find_list(const struct recipient_maps *maps, const char *domain)
 {
 	return sorted_find(maps->list, maps->count, sizeof *maps->list, domain, by_name);
+}
+
+enum list_state recipient_maps_state(const struct recipient_maps *maps, const char *domain)
+{
+	const struct friend_recipients *list = find_list(maps, domain);
+
+	return list == NULL || local_parts_have_catch_all(list->local_parts) ? LIST_NONE : LIST_IN_USE;
 }
 
 static struct friend_recipients *put_list(struct recipient_maps *maps, const struct domain_name *domain,
@@ -85,7 +78,7 @@ static struct friend_recipients *put_list(struct recipient_maps *maps, const str
 	memcpy(list->member, member, KEY_SIZE);
 	text_set(&list->local_parts, local_parts);
 	list->length = local_parts.length;
-	list->table_bytes = table_bytes_of(domain->text, local_parts);
+	list->table_bytes = recipients_table_bytes(domain->text, local_parts);
 	list->is_persisted = false;
 	maps->needs_write = true;
 	return list;
@@ -132,7 +125,7 @@ static bool list_fits(const struct recipient_maps *maps, const struct settings *
         const uint8_t member[KEY_SIZE], const char *domain, struct bytes local_parts)
 {
 	size_t share = TOTAL_BYTES_MAX / (settings->friend_count + 1);
-	size_t bytes = table_bytes_of(domain, local_parts);
+	size_t bytes = recipients_table_bytes(domain, local_parts);
 
 	for (unsigned i = 0; i < maps->count; i++) {
 		const struct friend_recipients *list = &maps->list[i];
@@ -140,7 +133,7 @@ static bool list_fits(const struct recipient_maps *maps, const struct settings *
 		if (memcmp(list->member, member, KEY_SIZE) == 0 && strcmp(list->domain, domain) != 0)
 			bytes += list->table_bytes;
 	}
-	return bytes <= share && bytes <= FRIEND_BYTES_MAX;
+	return bytes <= share && bytes <= RECIPIENTS_TABLE_BYTES_MAX;
 }
 
 void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,

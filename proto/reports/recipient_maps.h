@@ -51,6 +51,9 @@ void recipient_maps_restore(struct recipient_maps *maps, struct bytes value);
 void recipient_maps_on_message(struct recipient_maps *maps, struct context *ctx, const struct routes *routes,
         const struct member *sender, const struct message *message);
 
+/* Returns whether this relay restricts a friend's domain to a list. */
+enum list_state recipient_maps_state(const struct recipient_maps *maps, const char *domain);
+
 /* Returns the monotonic time (ms) at which recipient_maps_run() next has work, or NEVER_MS. */
 int64_t recipient_maps_deadline(const struct recipient_maps *maps);
 

@@ -6,9 +6,9 @@ import threading
 
 import pytest
 
-from tests.e2e import scenario, outbound_setup
+from tests.e2e import scenario, outbound_setup, recipient_lists
 from tests.e2e.scenario import LUZ
-from tests.support import smtp
+from tests.support import recipient_configs, smtp
 from tests.support.community import SECONDS, UNITS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET
@@ -105,6 +105,15 @@ def test_the_relay_queues_while_the_home_is_down(community):
         assert begin(session, " SIZE=60000000").startswith("452 4.3.4")  # Exim's limit is 50 MiB
     community["luz"].sh(f"systemctl start exim4 meshd@{NET}")
     community.mail.wait(numbers)
+
+
+def test_the_relay_queues_for_every_alias(community):
+    """SPEC 8.10"""
+    configuration = recipient_configs.exim("relay")
+    community["luz"].sh(f"cp /etc/aliases /tmp\n{configuration.script}")
+    recipient_lists.assert_outage_changes_nothing(community, configuration.local_parts)
+    community["luz"].sh("cp /tmp/aliases /etc")
+    community.mail.deliver(*RECIPIENTS)
 
 
 def test_exim_sends_through_an_exit(community):

@@ -13,6 +13,7 @@
 #include "store/codec/job_codec.h"
 #include "store/codec/route_lines.h"
 #include "store/config/identity.h"
+#include "store/config/recipients_file.h"
 #include "store/config/vpn_config.h"
 #include "store/ipc/current_address.h"
 #include "store/ipc/ingress_relays.h"
@@ -179,6 +180,20 @@ static void fuzz_small_files(struct bytes input)
 
 /* --- The operator --- */
 
+/* The `recipients` file gives valid lists, or an error and none. */
+static void fuzz_recipients_file(struct bytes input)
+{
+	struct job_result result = {.type = JOB_RECIPIENTS};
+	struct domain_list domains = {.count = 0};
+
+	domain_list_add(&domains, text_bytes("luz.test"));
+	result.recipients = recipients_file_parse(input, &domains);
+	INVARIANT(result.recipients.problem == RECIPIENTS_OK || result.recipients.listed.count == 0);
+	check_result(&result);
+	job_result_fini(&result);
+	domain_list_fini(&domains);
+}
+
 /* Sections: meshd.conf, friends, domains, blocked. */
 static void fuzz_configuration(struct bytes input)
 {
@@ -254,6 +269,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'m', fuzz_meshctl},         /* meshd's responses, as meshctl shows them */
         {'w', fuzz_web},             /* an HTTP request; meshd's responses as page and metrics */
         {'c', fuzz_configuration},   /* the four configuration files */
+        {'R', fuzz_recipients_file}, /* the operator's recipient list */
         {'k', fuzz_key_line},        /* a pasted key line */
         {'v', fuzz_values},          /* an address, a key, --since, a job's failure */
         {0, NULL},

@@ -7,7 +7,9 @@ import re
 import pytest
 
 from tests.mta import servers
-from tests.mta.servers import ETC, UNKNOWN_PIN, wait_until
+from tests.mta.servers import ETC, FROM_INTERNET, UNKNOWN_PIN, wait_until
+from tests.support import recipient_configs
+from tests.support.recipient_configs import UNRELATED
 from tests.support.sandbox import overlay, read, run, write
 
 CONF = f"{ETC}/meshd.conf"
@@ -29,21 +31,35 @@ def original_configuration(mta):
 
 class RecipientFileSuite:
     def test_operators_file_is_the_recipient_list(self, mta):
-        lines = (
-            "# old@rosa.test",
-            "Luz@Rosa.Test OK",
-            "eva@rosa.test\r",
-            "@mar.test",
-            "x@other.test",
-            'a"@rosa.test',
-        )
-        write(f"{ETC}/recipients", "\n".join([*lines, "no-domain", "x@"]))
-        assert mta.recipients("rosa.test") == {"rosa.test": ["postmaster", "luz", "eva"]}
+        write(f"{ETC}/recipients", "# old@rosa.test\nLuz@Rosa.Test OK\nEva <eva@rosa.test>\r\n@mar.test")
+        assert mta.recipients("rosa.test") == {"rosa.test": ["eva", "luz", "postmaster"]}
         assert "*" in mta.recipients("mar.test")["mar.test"]
 
-    def test_file_that_cannot_be_read_is_an_error(self, mta):
-        write(f"{ETC}/recipients", "luz@rosa.test\n", mode=0o600)
-        assert "cannot read" in mta.driver("list-recipients", "rosa.test", fails=True)
+    @pytest.mark.parametrize(
+        "mode, problem", [(0o600, {"problem": "unreadable"}), (0o644, {"problem": "bad_line", "line": 2})]
+    )
+    def test_unusable_file_is_reported_and_gives_no_list(self, mta, mode, problem):
+        write(f"{ETC}/recipients", "luz@mar.test\neva\n", mode=mode)
+        result = mta.job("list-recipients", domains=["mar.test", "rosa.test"])
+        assert result["lists"] == [] and problem.items() <= result.items()
+
+
+def is_listed(local_part, entries):
+    """The relay's rule in SPEC 8.10. The tests in e2e/ repeat the comparison with a real relay."""
+    ends = (match.start() for match in re.finditer("[^a-z0-9]|$", local_part.lower()))
+    return "*" in entries or any(local_part[:end].lower() in entries for end in ends)
+
+
+def assert_lists_have_what_the_server_accepts(mta, configuration, *domains):
+    lists = mta.recipients(*domains)
+    for domain in domains:
+        addresses = [f"{each}@{domain}" for each in (*configuration.local_parts, UNRELATED)]
+        accepted = {each.partition("@")[0] for each in recipient_configs.accepted(addresses, **FROM_INTERNET)}
+        entries = lists.get(domain, ["*"])
+        assert accepted, configuration.script
+        assert not [each for each in accepted if not is_listed(each, entries)], (domain, configuration.script)
+        if configuration.is_listable:
+            assert not is_listed(UNRELATED, entries), (domain, configuration.script)
 
 
 class HomeSuite(RecipientFileSuite):
@@ -59,12 +75,19 @@ class HomeSuite(RecipientFileSuite):
 
     def test_driver_lists_the_recipients(self, mta):
         write(f"{ETC}/recipients", "luz@mar.test\n")
-        recipients = mta.recipients("rosa.test", "luz.test", "x}y")
-        assert list(recipients) == ["rosa.test"]
+        recipients = mta.recipients("rosa.test", "luz.test", "mar.test")
+        assert list(recipients) == ["mar.test", "rosa.test"]
         assert "ana" in recipients["rosa.test"]
 
+    def test_users_that_cannot_be_enumerated_give_no_list(self, mta):
+        original = read("/etc/nsswitch.conf")
+        write("/etc/nsswitch.conf", re.sub("(?m)^passwd:.*", "passwd: files sss", original))
+        lists = mta.recipients("rosa.test")
+        write("/etc/nsswitch.conf", original)
+        assert lists == {}
 
-@pytest.mark.sandbox(seconds=5)
+
+@pytest.mark.sandbox(seconds=20)
 class TestPostfix(HomeSuite):
     mta_class = servers.Postfix
 
@@ -140,6 +163,38 @@ class TestPostfix(HomeSuite):
         )
         assert mta.recipients("lists.test") == {}
 
+    def test_canonical_table_that_cannot_be_listed_affects_only_its_addresses(self, mta):
+        write("/etc/postfix/old", "/^(.*)@old\\.test$/ $1@sol.test\n")
+        mta.configure(
+            virtual_mailbox_domains="sol.test, old.test",
+            virtual_mailbox_maps="inline:{luz@sol.test=x}",
+            virtual_alias_maps="",
+            canonical_maps="regexp:/etc/postfix/old",
+        )
+        for postsrsd in "tcp:localhost:10002", "socketmap:unix:srs:reverse":
+            mta.configure(recipient_canonical_maps=postsrsd)
+            lists = mta.recipients("sol.test", "old.test")
+            assert lists["sol.test"] == ["luz", "srs0", "srs1"] and "*" in lists["old.test"]
+        mta.configure(recipient_canonical_maps="")
+
+    def test_only_the_public_services_overrides_count(self, mta):
+        mta.configure(local_recipient_maps="unix:passwd.byname")
+        mta.postconf("-M", "10025/inet=10025 inet n - n - - smtpd -o local_recipient_maps=")
+        assert "ana" in mta.recipients("rosa.test")["rosa.test"]
+        mta.postconf("-MX", "10025/inet")
+        mta.postconf("-P", "smtp/inet/local_recipient_maps=")
+        assert mta.recipients("rosa.test") == {}
+        mta.postconf("-PX", "smtp/inet/local_recipient_maps")
+
+    @pytest.mark.parametrize("number", range(12))
+    def test_lists_have_what_a_random_configuration_accepts(self, mta, number):
+        """SPEC 8.10"""
+        domains = "rosa.test", "sol.test", "mar.test"
+        configuration = recipient_configs.postfix(number, domains)
+        run("sh", "-ec", configuration.script)
+        run("postfix", "reload")
+        assert_lists_have_what_the_server_accepts(mta, configuration, *domains)
+
 
 @pytest.mark.sandbox(seconds=5)
 class TestExim(HomeSuite):
@@ -149,9 +204,29 @@ class TestExim(HomeSuite):
         """Exim fails like this if its configuration is being regenerated."""
         overlay("/usr/local/bin")
         write("/usr/local/bin/exim4", '#!/bin/sh\n[ "$1" != -bv ] && exec /usr/sbin/exim4 "$@"\n', 0o755)
-        error = mta.driver("list-recipients", "rosa.test", fails=True)
+        write(f"{ETC}/recipients", "luz@mar.test\n")
+        result = mta.job("list-recipients", domains=["rosa.test", "mar.test"])
         os.remove("/usr/local/bin/exim4")
-        assert "could not verify" in error
+        assert result["problem"] == "driver" and "could not verify" in str(result["reason"])
+        assert [each["domain"] for each in result["lists"]] == ["mar.test"]
+
+    @pytest.mark.parametrize("number", range(4))
+    def test_list_has_what_a_random_configuration_accepts(self, mta, number):
+        """SPEC 8.10"""
+        configuration = recipient_configs.exim(number)
+        run("sh", "-ec", configuration.script)
+        assert_lists_have_what_the_server_accepts(mta, configuration, "rosa.test")
+
+    @pytest.mark.parametrize("lookup", ["lsearch*{/etc/aliases}", "lsearch{/etc/exim4/aliases}"])
+    def test_catch_all_or_another_alias_file_gives_no_list(self, mta, lookup):
+        path = "/var/lib/exim4/config.autogenerated"
+        original = read(path)
+        write("/etc/aliases", "*: root\n")
+        write("/etc/exim4/aliases", "info: root\n")
+        write(path, original.replace("lsearch{/etc/aliases}", lookup))
+        lists = mta.recipients("rosa.test")
+        write(path, original)
+        assert lists == {}
 
     def test_smarthost_settings_keep_verifying_other_servers(self, mta):
         script = f". {mta.share}/setup/smarthost-config.sh; print_exim_macro | sh -e; update-exim4.conf"

@@ -258,6 +258,26 @@ class TestPostfixLists:
         assert awk("postfix/split-list.awk", "a, inline:{ x=1\n") is None
 
 
+@pytest.mark.parametrize(
+    "line, keys",
+    [
+        (r"/^(.*)@Old\.test$/ $1@luz.test", ["*@old.test"]),
+        (r"/^(a|b[|(])\@old.test$/i x", ["*@old.test"]),
+        (r"/^first\.last@luz\.test$/ x", ["first.last@luz.test"]),
+        ("/^abuse@/ root", ["abuse@*"]),
+        (r"/^a@luz\.test|b@old\.test$/ x", ["*@*"]),
+        (r"/^a\(|b\)@old\.test$/ x", ["*@*"]),
+        (r"/@old\.test/ x", ["*@*"]),
+        (r"/@(.*\.)?old\.test$/ x", ["*@*"]),
+        (r"!/^a@old\.test$/ x", ["*@*"]),
+        (r"|^a@old\.test$| x", ["*@*"]),
+        ("# note\nif /x/\n\n  more\nendif", []),
+    ],
+)
+def test_key_for_a_postfix_pattern_covers_all_that_it_matches(line, keys):
+    assert awk("postfix/pattern-keys.awk", line) == keys
+
+
 class TestMinimalDsn:
     FRIEND_HEADER = "Received: by friend with SMTP id A1; Sun, 27 Dec 2026 08:00:00 +0000"
 

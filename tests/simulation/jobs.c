@@ -405,7 +405,7 @@ static void run_recipients(const struct job_call *call)
 
 		if (domain != NULL)
 			recipient_lists_add(
-			        &call->result->recipients, domain->name, buffer_bytes(&local_parts));
+			        &call->result->recipients.listed, domain->name, buffer_bytes(&local_parts));
 	}
 	buffer_fini(&local_parts);
 }

@@ -16,6 +16,7 @@ remedy.py     parses a remedy into prose, commands and DNS records
 dns_table.py  reads `meshctl dns`, and edits a zone as an operator would
 skipping_clock.py  skips the waits for a server's timers
 dying.py      kills a script's child processes, one per run
+recipient_configs.py  random recipient tables for Postfix and Exim
 smtp.py       SMTP client
 control.py    a scripted control socket
 terminal.py   a program on a pseudo-terminal

@@ -49,21 +49,15 @@ list_empty_queue() {
 	echo '{"domains": []}'
 }
 
-# list_recipients: implements list-recipients. The operator's `recipients` file takes precedence. Domains not
-# in that file are piped, one per line, to the driver's list_server_recipients, which prints input for
-# parse-recipients.awk.
-list_recipients() {
-	local domains given=''
+# list_users: prints the names of the system's users. Fails if they come from a directory service that by
+# default finds a user by name but lists none.
+list_users() {
+	! grep -Eqs '^passwd:[^#]*\<(sss|winbind)\>' /etc/nsswitch.conf && getent passwd | cut -d : -f 1
+}
 
-	domains=$(requested_domains)
-	if [ -e "$etc/recipients" ]; then
-		[ -r "$etc/recipients" ] || fail "user meshd cannot read $etc/recipients"
-		given=$(awk -f "$common_dir/recipients-file.awk" \
-			input=domains <(echo "$domains") input=file "$etc/recipients")
-	fi
-	{
-		echo "$given"
-		comm -23 <(echo "$domains") <(sed -n 's/^@//p' <<<"$given" | sort) | list_server_recipients
-	} | awk -f "$common_dir/parse-recipients.awk" |
+# list_recipients: implements list-recipients. It pipes the domains, sorted and one per line, to the driver's
+# list_server_recipients, which prints input for parse-recipients.awk.
+list_recipients() {
+	requested_domains | list_server_recipients | awk -f "$common_dir/parse-recipients.awk" |
 		jq -Rsc '{lists: split("@")[1:] | map(split("\n") | {domain: .[0], local_parts: .[1:-1]})}'
 }

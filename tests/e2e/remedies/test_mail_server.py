@@ -5,11 +5,12 @@ import re
 
 import pytest
 
+from tests.e2e import recipient_lists
 from tests.e2e.clock import Clock
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, luz_offline, queue_at, run_remedy
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ, SHOP
-from tests.support import smtp
+from tests.support import recipient_configs, smtp
 from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
@@ -211,6 +212,34 @@ def test_queue_listing_denied(community, luz):
     check(community, "luz", WARNING, "mta_queue_unknown")
     configure(luz, "authorized_mailq_users=root,meshd")
     check(community, "luz", OK)
+
+
+@pytest.mark.remedy("recipient_list_unusable")
+def test_recipient_list_is_unusable(community, luz):
+    path = f"/etc/meshd/{NET}/recipients"
+
+    def why():
+        return community.run("luz", f"meshctl why {LUZ}")
+
+    luz.sh(f"echo 'Marta <{MARTA}>' >{path}; chmod 600 {path}")
+    finding = check(community, "luz", OK, "recipient_list_unusable/unreadable")
+    assert "cannot read" in luz.sh("meshctl status", check=False) and "have no recipient list" in why()
+    community.run("luz", "\n".join(fix_commands(finding["remedy"])))
+    assert "are sent a recipient list" in why()
+    luz.sh(f"echo pepe >>{path}")
+    assert check(community, "luz", OK, "recipient_list_unusable/bad_line")["count"] == 2
+    luz.sh(f"seq -f 'first.last%g@{LUZ}' 20000 >{path}")
+    assert check(community, "luz", OK, "recipient_list_unusable")["domain"] == LUZ and "too large" in why()
+    luz.sh(f"echo @{LUZ} >>{path}; meshctl check", check=False)
+    assert "recipient_list_unusable" not in [each["code"] for each in community.findings("luz")]
+    luz.sh(f"rm {path}")
+
+
+def test_the_relay_queues_for_every_recipient_of_a_random_configuration(community, luz):
+    """SPEC 8.10"""
+    configuration = recipient_configs.postfix("relay", [LUZ], is_listable=True)
+    luz.sh(f"{configuration.script}systemctl restart postfix")
+    recipient_lists.assert_outage_changes_nothing(community, configuration.local_parts)
 
 
 def move_to_a_small_disk(machine, server, size, *directories):

@@ -113,7 +113,7 @@ static void answer(const struct job_request *request, struct job_result *result)
 		result->mta_probe = rig.world.mta;
 	} else if (request->type == JOB_RECIPIENTS && rig.world.local_parts != NULL) {
 		for (unsigned i = 0; i < request->domains.count; i++)
-			recipient_lists_add(&result->recipients, request->domains.names[i],
+			recipient_lists_add(&result->recipients.listed, request->domains.names[i],
 			        text_bytes(rig.world.local_parts));
 	}
 }

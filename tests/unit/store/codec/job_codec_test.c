@@ -208,9 +208,9 @@ static void skips_only_the_bad_recipient(void **state)
 
 	(void)state;
 	assert_int_equal(result->rejected, 2);
-	assert_int_equal(result->recipients.count, 2);
-	assert_string_equal(result->recipients.lists[0].local_parts, "one\nthree\n");
-	assert_string_equal(result->recipients.lists[1].local_parts, "");
+	assert_int_equal(result->recipients.listed.count, 2);
+	assert_string_equal(result->recipients.listed.lists[0].local_parts, "one\nthree\n");
+	assert_string_equal(result->recipients.listed.lists[1].local_parts, "");
 }
 
 static void pool_with_only_bad_servers_is_not_reported_as_undelegated(void **state)

@@ -35,6 +35,25 @@ static void lists_expired_mail_at_all_eight_relays(void **state)
 	free(scan.list);
 }
 
+static void fail_recipient_driver(enum node_index node, struct job_result *result)
+{
+	if (node == LUZ && result->type == JOB_RECIPIENTS)
+		result->recipients.problem = RECIPIENTS_DRIVER_FAILED;
+}
+
+static void reports_a_recipient_driver_that_keeps_failing(void **state)
+{
+	(void)state;
+	cluster.tamper = fail_recipient_driver;
+	cluster_run(60);
+	assert_null(cluster_warning(LUZ, FINDING_RECIPIENT_LIST_UNUSABLE));
+	cluster_run(120);
+	assert_string_equal(cluster_warning(LUZ, FINDING_RECIPIENT_LIST_UNUSABLE)->detail, "driver");
+	cluster.tamper = NULL;
+	cluster_run(120);
+	assert_null(cluster_warning(LUZ, FINDING_RECIPIENT_LIST_UNUSABLE));
+}
+
 static void a_working_mesh_has_no_warning(void **state)
 {
 	(void)state;
@@ -795,8 +814,9 @@ static void a_note_about_the_server_does_not_hide_dead_name_servers(void **state
 	cluster_raise_alert(LUZ, FINDING_DNS_ONLY_BY_RESOLVER);
 }
 
-UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning), CLUSTER_TEST(logs_warning_when_raised_and_cleared),
-        CLUSTER_TEST(reports_host_status_as_warnings),
+UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
+        CLUSTER_TEST(reports_a_recipient_driver_that_keeps_failing),
+        CLUSTER_TEST(logs_warning_when_raised_and_cleared), CLUSTER_TEST(reports_host_status_as_warnings),
         CLUSTER_TEST(a_note_about_the_server_does_not_hide_dead_name_servers),
         CLUSTER_TEST(a_warning_is_dropped_while_its_cause_is_present),
         CLUSTER_TEST(an_unsafe_server_behind_the_relay_needs_action),
