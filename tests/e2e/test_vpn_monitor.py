@@ -23,6 +23,7 @@ LIBRARY = "/run/single_step.so"
 IPV6_OFF = "/proc/sys/net/ipv6/conf/all/disable_ipv6"
 NETWORK_STATE = f"nft list table inet meshd_{NET}; ip -6 rule; ip -brief address show {NET} scope global"
 FLOOD = "(echo add table ip flood; seq -f 'add chain ip flood c%g' 9000) | nft -f -"
+OUTAGE = "table ip outage { chain output { type filter hook output priority filter; udp sport 655 drop; }; }"
 FAULTS = {
     "ruleset": "nft flush ruleset",
     "chain": f"nft flush chain inet meshd_{NET} from_vpn",
@@ -221,6 +222,19 @@ class TestWireGuard(Scenario):
             monitor.step(12)
         assert luz.sh(self.show_port) == "655\n"
 
+    def test_returns_to_its_own_port_behind_a_filter(self, community, luz, stopped_monitor):
+        ana = community["ana"]
+        ana.run("nft", "-f", "-", input=OUTAGE)
+        with luz.router.passing_only(655), stopped_monitor.running() as monitor:
+            monitor.step(4, traffic=False)
+            ana.sh("nft delete table ip outage")
+            monitor.step(5, traffic=False)
+            assert luz.sh(self.show_port) != "655\n" and not pings(luz, vpn_address(ana))
+            monitor.step(traffic=False)
+            assert luz.sh(self.show_port) == "655\n"
+            monitor.step(7)
+            assert luz.sh(self.show_port) == "655\n"
+
     def test_recovers_behind_a_stale_nat_entry(self, community, luz, stopped_monitor):
         luz.router.fail_over("203.0.113.113")
         with stopped_monitor.running() as monitor:
@@ -229,7 +243,7 @@ class TestWireGuard(Scenario):
             monitor.step(traffic=False)
             monitor.wait_for_link()
             port = luz.sh(self.show_port)
-            monitor.step(6)
+            monitor.step(7)
             assert luz.sh(self.show_port) == port != "655\n"
 
             community.configure("luz", "public_address", luz.public)

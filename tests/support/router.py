@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A home router with NAT, between one machine and the World's Internet."""
 
+import contextlib
 import itertools
 import subprocess
 
@@ -47,6 +48,20 @@ class Router:
     def forward(self, *ports):
         """Forwards these ports to the machine, for TCP and UDP."""
         self.run("nft", f"add element ip router forwarded {{ {', '.join(map(str, ports))} }}")
+
+    @contextlib.contextmanager
+    def passing_only(self, port):
+        """Drops inbound UDP for any other local port, as a stateless filter does."""
+        rules = f"""add table ip filter
+            add chain ip filter forward {{ type filter hook forward priority filter; }}
+            add rule ip filter forward udp sport 53 accept
+            add rule ip filter forward iifname wan udp dport != {port} drop
+        """
+        self.run("nft", "-f", "-", input=rules)
+        try:
+            yield
+        finally:
+            self.run("nft", "delete table ip filter")
 
     def fail_over(self, address):
         """Switches to another uplink but keeps the NAT entries, whose packets are then lost."""
