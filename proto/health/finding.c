@@ -37,6 +37,9 @@ const char *const finding_variant_names[FINDING_VARIANTS] = {
         [VARIANT_UNSENT] = "unsent",
         [VARIANT_HELD] = "held",
         [VARIANT_DELETED] = "deleted",
+        [VARIANT_SPF_TERM] = "spf_term",
+        [VARIANT_SPF_UNREAD] = "spf_unread",
+        [VARIANT_STALE] = "stale",
         [VARIANT_REPORTED] = "reported",
         [VARIANT_NO_FRIEND] = "no_friend",
         [VARIANT_NO_OFFER] = "no_offer",
@@ -111,6 +114,14 @@ static bool have_same_detail(const struct finding *a, const struct finding *b)
 	const char *first = finding_detail(a), *second = finding_detail(b);
 
 	return first == NULL || second == NULL ? first == second : strcmp(first, second) == 0;
+}
+
+enum finding_variant finding_separate_variant(const struct finding *finding)
+{
+	bool is_separate = finding->variant == VARIANT_DELETED || finding->variant == VARIANT_SPF_TERM ||
+	                   finding->variant == VARIANT_SPF_UNREAD || finding->variant == VARIANT_STALE;
+
+	return is_separate ? finding->variant : VARIANT_NONE;
 }
 
 bool finding_diverts_senders(const struct finding *finding)
@@ -231,7 +242,7 @@ bool finding_is_same(const struct finding *a, const struct finding *b)
 	return a->code == b->code && memcmp(a->member, b->member, KEY_SIZE) == 0 &&
 	       strcmp(a->domain, b->domain) == 0 && strcmp(a->pool, b->pool) == 0 &&
 	       strcmp(a->host, b->host) == 0 && address_compare(&a->address, &b->address) == 0 &&
-	       (a->variant == VARIANT_DELETED) == (b->variant == VARIANT_DELETED);
+	       finding_separate_variant(a) == finding_separate_variant(b);
 }
 
 struct event finding_event(const struct finding *finding, enum event_code code)

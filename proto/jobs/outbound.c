@@ -63,6 +63,7 @@ static const struct field spf_result_fields[] = {
         FIELD(FIELD_UINT, struct spf_result, spare_voids4, UINT8_MAX, .is_appended = true),
         FIELD(FIELD_UINT, struct spf_result, spare_voids6, UINT8_MAX, .is_appended = true),
         FIELD(FIELD_FLAG, struct spf_result, is_partly_read, 0, .is_appended = true),
+        FIELD(FIELD_REASON, struct spf_result, lookup_error, 0, .is_appended = true),
 };
 const struct schema spf_result_schema = {SCHEMA(struct spf_result, spf_result_fields)};
 

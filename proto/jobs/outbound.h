@@ -80,8 +80,9 @@ struct spf_result {
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
-	struct spf_term mx_term; /* a term, maybe in an included record, that passes our relays; or "" */
-	bool is_partly_read;     /* a lookup failed, so `mx_term` may be empty in error */
+	struct spf_term mx_term;    /* a term, maybe in an included record, that passes our relays; or "" */
+	bool is_partly_read;        /* a lookup failed, so `mx_term` may be empty in error */
+	struct reason lookup_error; /* of that lookup */
 	/* Lookups left, in all and of those that may find no address (RFC 7208 4.6.4). 0 if unknown. */
 	unsigned spare_lookups, spare_voids4, spare_voids6;
 };

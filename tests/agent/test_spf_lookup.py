@@ -350,7 +350,8 @@ def test_reports_an_include_that_could_not_be_read(net, look_up):
     record = f"v=spf1 include:ours.{DOMAIN} -all"
     assert not look_up(record, senders=())["is_partly_read"]
     net.tamper[RESOLVER] = failing("TXT")
-    assert look_up(record, senders=())["is_partly_read"]
+    found = look_up(record, senders=())
+    assert found["is_partly_read"] and found["lookup_error"] == f"ours.{DOMAIN}: SERVFAIL"
 
 
 def test_merges_duplicate_records(look_up):

@@ -39,7 +39,7 @@ static void add(struct alert_subject **list, unsigned *count, const struct findi
 
 	*subject = (struct alert_subject){.is_outage = is_outage, .extent = extent_of(finding)};
 	snprintf(subject->cause, sizeof subject->cause, "%s", finding_type(finding->code)->name);
-	if (finding->variant == VARIANT_DELETED ||
+	if (finding_separate_variant(finding) != VARIANT_NONE ||
 	        (finding_detail(finding) != NULL && finding_has_trait(finding->code, TRAIT_PER_DETAIL)))
 		snprintf(subject->detail, sizeof subject->detail, "%s", finding_detail(finding));
 	if (finding->code == FINDING_MX_HOST_ADDED)

@@ -6,6 +6,8 @@
 #include "proto/health/absent_friends.h"
 #include "proto/health/diagnosis/domain_findings.h"
 
+enum { STALE_S = 3600 }; /* a secondary that misses a NOTIFY usually refreshes by then */
+
 /* Inputs for checking one static MX host. */
 struct comparison {
 	const struct context *ctx;
@@ -87,6 +89,19 @@ bool static_mx_is_updating(const struct health_inputs *inputs, const struct audi
 	const struct dns_update_request *set = static_mx_automatic_set(inputs, host->name);
 
 	return set != NULL && !audited_host_has_only(host, set->addresses, set->count);
+}
+
+struct reason static_mx_quote(const struct address *addresses, unsigned count)
+{
+	struct reason quote = NO_REASON;
+
+	for (unsigned i = 0; i < count; i++) {
+		size_t length = strlen(quote.text);
+
+		snprintf(quote.text + length, sizeof quote.text - length, "%s%s", i > 0 ? " " : "",
+		        address_text(&addresses[i]).text);
+	}
+	return quote;
 }
 
 static const struct relay_health *relay_at(const struct comparison *comparison, const struct address *address)
@@ -258,6 +273,42 @@ struct finding static_mx_diagnose(const struct context *ctx, const struct health
 	return mx->is_static && !is_audited ? finding_pending("mx", NULL) : diagnosis;
 }
 
+/* --- Stale name servers --- */
+
+const struct host_answer *static_mx_stale_answer(
+        const struct context *ctx, const struct audited_domain *entry, const struct audited_host *host)
+{
+	int64_t audited_s = (ctx->now.wall_ms - (ctx->now.mono_ms - entry->audited_ms)) / 1000;
+
+	for (unsigned i = 0; i < host->answer_count; i++) {
+		int64_t since_s = domain_history_stale_since_s(&entry->history, host, &host->answers[i]);
+
+		if (since_s != 0 && audited_s >= since_s + STALE_S &&
+		        !audited_host_matches(host, &host->answers[i]))
+			return &host->answers[i];
+	}
+	return NULL;
+}
+
+static void warn_of_stale_server(
+        struct warning_scan *scan, const struct audited_domain *entry, const struct audited_host *host)
+{
+	const struct host_answer *answer = static_mx_stale_answer(scan->ctx, entry, host);
+	struct finding *finding;
+
+	if (answer == NULL)
+		return;
+	const struct finding diagnosis = domain_diagnose_servers(scan->ctx, scan->inputs, entry->domain);
+
+	if (diagnosis.code == FINDING_DOMAIN_NS_FAULTY || diagnosis.variant == VARIANT_INSIDE_VIEW)
+		return; /* the MX records differ too */
+	finding = warn_of_host(scan, FINDING_DOMAIN_NS_FAULTY, entry->domain, answer->server);
+	finding->variant = VARIANT_STALE;
+	finding->reason = answer->address_count > 0
+	                          ? static_mx_quote(answer->addresses, answer->address_count)
+	                          : reason_about(host->name, failure_reason(FAILURE_NO_ADDRESS));
+}
+
 /* --- Warnings --- */
 
 static struct finding held_back(const struct comparison *comparison, const struct member *relay)
@@ -307,9 +358,8 @@ void static_mx_warnings_add(struct warning_scan *scan)
 	struct relay_health serving[CARD_SELECTED_MAX];
 	const struct comparison comparison = {
 	        scan->ctx, scan->inputs, serving, relay_health_list(scan->ctx, scan->inputs, serving)};
+	bool has_advice = static_mx_has_advice(scan->ctx, scan->inputs, serving, comparison.count);
 
-	if (!static_mx_has_advice(scan->ctx, scan->inputs, serving, comparison.count))
-		return;
 	for (unsigned i = 0; i < auditor->count; i++) {
 		const struct domain_audit *audit = &auditor->list[i].audit;
 
@@ -317,7 +367,8 @@ void static_mx_warnings_add(struct warning_scan *scan)
 			const struct audited_host *host = &audit->hosts[k];
 			struct finding finding;
 
-			if (host->status != MX_HOST_STATIC)
+			warn_of_stale_server(scan, &auditor->list[i], host);
+			if (host->status != MX_HOST_STATIC || !has_advice)
 				continue;
 			finding = find_mismatch(&comparison, &auditor->list[i], host);
 			finding.preference = host->preference;

@@ -59,6 +59,9 @@ const struct dns_update_request *static_mx_automatic_set(
 /* Returns true if dns_command is about to change the A records of `host`. */
 bool static_mx_is_updating(const struct health_inputs *inputs, const struct audited_host *host);
 
+/* Returns a reason that lists as many of `addresses` as fit. */
+struct reason static_mx_quote(const struct address *addresses, unsigned count);
+
 /* Returns true if we have addresses to suggest. Otherwise, a remedy would leave the MX host with none. */
 bool static_mx_has_advice(const struct context *ctx, const struct health_inputs *inputs,
         const struct relay_health *serving, unsigned count);
@@ -71,5 +74,12 @@ bool static_mx_has_advice(const struct context *ctx, const struct health_inputs 
 struct finding static_mx_diagnose(const struct context *ctx, const struct health_inputs *inputs,
         const struct mx_status *mx, const struct relay_health *serving, unsigned count);
 
-/* Warns about each static MX that is missing a relay or its pin, or lists an ineligible relay. */
+/* Returns an answer for `host` from a name server that has differed from the newest for an hour, or NULL. */
+const struct host_answer *static_mx_stale_answer(
+        const struct context *ctx, const struct audited_domain *entry, const struct audited_host *host);
+
+/*
+ * Warns about each static MX that has a stale name server, is missing a relay or its pin, or lists an
+ * ineligible relay.
+ */
 void static_mx_warnings_add(struct warning_scan *scan);

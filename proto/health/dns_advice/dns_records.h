@@ -33,6 +33,7 @@ struct dns_record {
 	enum dns_purpose purpose;
 	const char *note;            /* a keyword that explains the state, or NULL; static storage */
 	const char *term;            /* the SPF term that `note` is about; NULL or "" if unknown; borrowed */
+	const char *server;          /* the name server that `note` is about, or NULL; borrowed */
 	const struct reason *reason; /* why its lookup failed, or NULL; borrowed */
 	const uint8_t *member;       /* key of the relay, exit or publisher concerned, or NULL; borrowed */
 	bool is_other_server;        /* an MX host that is not known to be this server or a relay */
