@@ -6,6 +6,7 @@
 #include "tests/simulation/mail.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/preconditions.h"
+#include "tests/simulation/secondary.h"
 
 enum {
 	CHECK_INTERVAL_MS = 10 * MINUTE,
@@ -64,7 +65,9 @@ static void check_domain(struct world *world, struct bouncing *bouncing, const s
 		const struct node *former_owner = host != NULL ? host->owner : NULL;
 		struct misdirection *answer = &bouncing->answers[i][domain->index];
 
-		if (answer->former_owner != former_owner)
+		if (secondary_is_stalled(world, domain->home, i)) /* stale-server-named covers that */
+			*answer = (struct misdirection){NULL, world->now_ms};
+		else if (answer->former_owner != former_owner)
 			*answer = (struct misdirection){former_owner, world->now_ms};
 		else if (host != NULL && answer->since_ms <= world->now_ms - ALERT_MS)
 			check_owner_is_alerted(world, domain, host);

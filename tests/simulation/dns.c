@@ -9,6 +9,7 @@
 #include "proto/util/alloc.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/sabotage.h"
+#include "tests/simulation/secondary.h"
 
 enum {
 	RRSET_MAX = 100, /* BIND's default max-records-per-type */
@@ -312,14 +313,18 @@ const struct served_zone *pool_server_zone(
 	return server_is_up(world, server) && zone->serial != 0 ? zone : NULL;
 }
 
-static enum dns_status look_up_static(const struct world *world, const char *host, struct address_set *out)
+static enum dns_status look_up_static(
+        const struct world *world, unsigned index, const char *host, struct address_set *out)
 {
 	*out = (struct address_set){.ttl_ms = STATIC_TTL_MS};
 	for (const struct node *node = world->nodes; node < world->nodes + world->node_count; node++) {
 		if (strcmp(member_host(world, 0, node->key).text, host) != 0)
 			continue;
-		out->count = node->static_address_count;
-		memcpy(out->list, node->static_addresses, sizeof node->static_addresses);
+		bool is_old = secondary_is_stalled(world, node, index);
+
+		out->count = is_old ? node->secondary.count : node->static_address_count;
+		memcpy(out->list, is_old ? node->secondary.addresses : node->static_addresses,
+		        sizeof node->static_addresses);
 	}
 	return out->count > 0 ? DNS_OK : DNS_NXDOMAIN;
 }
@@ -330,7 +335,7 @@ enum dns_status dns_query_server(
 	const struct served_zone *copy;
 
 	if (world->pool_count == 0)
-		return look_up_static(world, host, out);
+		return look_up_static(world, index, host, out);
 	copy = pool_server_zone(world, zone, &world->pools[zone].servers[index]);
 	out->count = 0;
 	return copy != NULL ? served_zone_lookup(copy, host, out) : DNS_TIMEOUT;

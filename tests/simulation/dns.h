@@ -11,7 +11,7 @@
 /* The MX host of the provider that has a domain's mailboxes before its owner joins. */
 #define PROVIDER_MX "mx.provider.example"
 
-/* The zone for members' MX hosts when there is no pool. Its name servers never fail. */
+/* The zone for members' MX hosts when there is no pool. Its name servers always answer. */
 #define STATIC_ZONE "by-hand.example"
 
 enum {

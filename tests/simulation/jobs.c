@@ -13,6 +13,7 @@
 #include "tests/simulation/dns.h"
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/secondary.h"
 #include "tests/simulation/static_mx.h"
 
 enum {
@@ -88,12 +89,10 @@ static struct audited_host resolve_static_host(
         const struct job_call *call, const char *name, unsigned preference)
 {
 	struct audited_host host = {.preference = (uint16_t)preference, .status = MX_HOST_STATIC};
-	struct address_set addresses;
 
 	SET_TEXT(host.name, name);
-	dns_query_server(call->world, 0, 0, name, &addresses);
-	host.address_count = addresses.count;
-	memcpy(host.addresses, addresses.list, addresses.count * sizeof *addresses.list);
+	secondary_audit(call->world, call->node, &host);
+	audited_host_adopt_newest(&host);
 	return host;
 }
 

@@ -50,6 +50,9 @@ enum rule {
 	RULE_REACHABLE_ONLY,
 	RULE_COMMAND_TESTED,
 
+	/* A static MX's name servers: secondary.h. */
+	RULE_STALE_SERVER_NAMED,
+
 	/* Alerts and status: alert_checker.h, status_checker.h. */
 	RULE_OWNER_ALERTED,
 	RULE_DEAD_RELAY_REPORTED, /* dead_relay.h */

@@ -147,6 +147,12 @@ static void add_silent_address(struct interception *caught)
 		caught->effect->request->dns_update.addresses[0] = internet_address(UNUSED_ADDRESS);
 }
 
+static void drop_audits(struct interception *caught)
+{
+	if (is_job(caught, JOB_DOMAIN_AUDIT) && has_begun(caught))
+		caught->times = 0;
+}
+
 static void drop_updates(struct interception *caught)
 {
 	if (is_job(caught, JOB_DNS_UPDATE))
@@ -356,6 +362,8 @@ static const struct saboteur {
         [RULE_REACHABLE_ONLY] = {add_silent_address, "drain", FOUNDERS_ONLY},
         [RULE_COMMAND_TESTED] = {drop_updates, QUIET, FOUNDERS_ONLY},
 
+        [RULE_STALE_SERVER_NAMED] = {drop_audits, QUIET, FOUNDERS_ONLY},
+
         [RULE_OWNER_ALERTED] = {drop_log, "lose-address-unseen", FOUNDERS_ONLY},
         [RULE_DEAD_RELAY_REPORTED] = {drop_log, QUIET, FOUNDERS_ONLY},
         [RULE_NO_FALSE_OK] = {drop_name_server_lookups, "lose-address-unseen", FOUNDERS_ONLY},
@@ -387,7 +395,7 @@ bool sabotage_prepare(enum rule rule, struct simulation_options *options)
 	options->mild = saboteur->population != WITH_NEWCOMERS;
 	options->short_queue = rule == RULE_EXPIRY_REPORTED;
 	options->dead_relay = rule == RULE_DEAD_RELAY_REPORTED;
-	options->dns_command = rule >= RULE_NEVER_EMPTIED && rule <= RULE_COMMAND_TESTED;
+	options->dns_command = rule >= RULE_NEVER_EMPTIED && rule <= RULE_STALE_SERVER_NAMED;
 	options->nodes = SIMULATION_NODES_MIN + 1;
 	options->days = 0.2;
 	return saboteur->intercept != NULL;

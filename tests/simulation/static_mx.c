@@ -9,6 +9,7 @@
 #include "tests/simulation/mta.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/operators.h"
+#include "tests/simulation/secondary.h"
 
 enum {
 	READING_GAP_MAX_MS = 4 * HOUR,
@@ -147,6 +148,7 @@ void static_mx_publish(struct world *world, struct node *node)
 		list_planned_relays(world, node);
 	}
 	schedule_in(world, HOUR, on_reading_status, node, 0);
+	secondary_init(world, node);
 	if (world->has_dns_command)
 		schedule_in(world, NOTICED_MS, on_checking_tests, node, 0);
 	random_switch(world, before);

@@ -197,7 +197,14 @@ struct node {
 	struct address configured_public; /* lags behind `public` after a change of address */
 	struct address static_addresses[CARD_SELECTED_MAX]; /* its MX host's addresses, without a pool */
 	unsigned static_address_count;
-	const char *first_domain; /* the one that it started with, even if that has moved */
+	struct secondary {
+		struct address addresses[CARD_SELECTED_MAX]; /* as of its last transfer */
+		unsigned count;                              /* 0 until it stalls */
+		bool differs;                                /* from the primary */
+		int64_t steady_ms; /* since when that has been so, and the member could see it */
+		int64_t skew_ms;   /* of the member's clock, at the last check */
+	} secondary;               /* the second name server for that host */
+	const char *first_domain;  /* the one that it started with, even if that has moved */
 	struct provider {
 		int64_t down_until_ms;
 		int64_t run_ms;       /* of the latest run */
