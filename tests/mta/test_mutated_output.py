@@ -61,7 +61,7 @@ def check(argv, inputs, line_form):
 @pytest.mark.parametrize(
     "output, line_form",
     [
-        ("stats", rf"\[{STATS}(,{STATS})*\]"),
+        ("relay", rf'\{{"domains":\[{STATS}(,{STATS})*\],"outbound":\[\]\}}'),
         ("messages", rf'\{{"total":\d+,"list":\[{MESSAGE}(,{MESSAGE})*\]\}}'),
     ],
     ids=["stats", "messages"],

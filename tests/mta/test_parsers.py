@@ -39,14 +39,19 @@ class TestPostfixQueue:
 
     @pytest.fixture
     def read(self, tmp_path):
-        def read(text, output="stats", domains=DOMAINS, routes=""):
-            request = tmp_path / "request"
+        fields = {"stats": "domains", "outbound": "outbound", "home-outbound": "outbound"}
+        outputs = {"stats": "relay", "outbound": "exit"}
+
+        def read(text, wanted="stats", domains=DOMAINS, routes=""):
+            """`wanted` is an OUTPUT of postfix-queue.jq, or a key of `fields` for one field of a listing."""
+            output, request = outputs.get(wanted, wanted), tmp_path / "request"
             request.write_text(json.dumps({"domains": domains}))
             options = "--slurpfile", "request", request, "--arg", "output", output, "--arg", "routes", routes
-            lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=text)
-            return (
-                json.loads(lines[0]) if lines and output != "directions" and "-ids" not in output else lines
-            )
+            dump = "\n".join(awk("common/last-copies.awk", text.replace("}{", "}\n{")))
+            lines = execute("jq", "-nrc", "-f", DRIVERS / "common/postfix-queue.jq", *options, text=dump)
+            if not lines or output == "directions" or "-ids" in output:
+                return lines
+            return json.loads(lines[0])[fields[wanted]] if wanted in fields else json.loads(lines[0])
 
         return read
 
@@ -169,7 +174,7 @@ class TestPostfixQueue:
 
     def test_lists_each_message_once(self, read):
         lines = read(2 * listing("postfix-3.7.json"), "directions")
-        assert [line.split()[0] for line in lines if " true " in line] == [
+        assert sorted(line.split()[0] for line in lines if " true " in line) == [
             "0417A63",
             "4E76D68",
             "53A5B56",
@@ -197,6 +202,20 @@ class TestPostfixQueue:
         assert read(message("active", to) + message("deferred", to), "deferred-ids") == ["A1"]
         assert read(message("hold") + message("active"), "delivered-ids") == []
         assert read(message("hold", to) + message("deferred", to), "held-ages") == []
+
+    def test_a_former_exit_still_counts_outbound_mail(self, read):
+        def outbound(reason):
+            to = {"address": "b@far.test", "delay_reason": reason}
+            message = self.MESSAGE | {"sender": "a@luz.test", "recipients": [to]}
+            return [stats["domain"] for stats in read(json.dumps(message), "relay")["outbound"]]
+
+        assert (outbound("outbound: refused"), outbound("refused")) == (["luz.test"], [])
+
+    def test_lists_the_newest_of_many_messages(self, read):
+        times = [7 * i % 450 for i in range(450)]
+        to = [{"address": "a@luz.test"}]
+        found = read("".join(json.dumps(self.queued_at(t) | {"recipients": to}) for t in times), "messages")
+        assert (found["total"], [each["arrival_s"] for each in found["list"]]) == (450, [*range(350, 450)])
 
     def test_reads_an_empty_queue(self, read):
         assert read("") == []
