@@ -51,7 +51,7 @@ static bool has_lost_claim(
 	const struct mx_status *mx = mx_monitor_get(source->inputs->mx, route->domain);
 
 	return mx != NULL && mx_points_to_member(mx, friend->key) &&
-	       !domains_contain(friend->card.domains, route->domain);
+	       !domains_contain(friend->domains, route->domain);
 }
 
 /* Lists up to `limit` unclaimed domains whose MX points to `friend`. Returns their number. */
@@ -65,7 +65,7 @@ static unsigned list_unclaimed(const struct report_source *source, const struct 
 		const char *domain = found->name.text;
 
 		if (unclaimed_domain_points_to(found, friend->key) &&
-		        !domains_contain(friend->card.domains, domain) &&
+		        !domains_contain(friend->domains, domain) &&
 		        routes_find(source->routes, domain) == NULL)
 			entries[count++] = (struct accept_entry){text_bytes(domain), ACCEPT_UNCLAIMED};
 	}
@@ -84,12 +84,15 @@ static void send_accept_status(const struct report_source *source, struct contex
 	enum accept_status member_status = route_policy_check_member(ctx, friend);
 	struct accept_entry entries[LIST_ENTRIES_MAX];
 	struct message message = {.type = MESSAGE_ACCEPT_STATUS, .entries = entries};
-	struct bytes domains = friend->card.domains, domain;
+	struct bytes domains = friend->domains, domain;
+	size_t ignored_bytes = domains.length - friend->card.domains.length; /* over the quota (SPEC 7.2) */
 
 	while (message.count < LIST_ENTRIES_MAX && domains_next(&domains, &domain)) {
 		enum accept_status status = member_status;
 
-		if (status == ACCEPT_OK)
+		if (status == ACCEPT_OK && domains.length < ignored_bytes)
+			status = ACCEPT_TOO_MANY_DOMAINS;
+		else if (status == ACCEPT_OK)
 			status = domain_status(
 			        ctx, source->routes, source->inputs->mx, friend, domain_name_of(domain).text);
 		if (status != ACCEPT_OK)

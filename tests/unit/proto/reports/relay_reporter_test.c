@@ -42,6 +42,35 @@ static void reports_a_used_up_quota_to_that_friend_only(void **state)
 	assert_int_equal(reported_queue(&paz).count, 0);
 }
 
+static void reports_domains_beyond_its_share_of_a_card(void **state)
+{
+	enum { SHARE = DOMAINS_MAX / (CARD_FRIENDS_MAX + 1) };
+	static struct friend friends[CARD_FRIENDS_MAX];
+	char domains[(SHARE + 1) * sizeof "a000.test\n"];
+	size_t length = 0;
+	struct accept_entry entry, last = {.accept_status = ACCEPT_OK};
+
+	(void)state;
+	memcpy(friends, rig.settings.friends, rig.settings.friend_count * sizeof *friends);
+	for (unsigned i = rig.settings.friend_count; i < CARD_FRIENDS_MAX; i++)
+		friends[i].key[0] = (uint8_t)i;
+	rig.settings.friends = friends;
+	rig.settings.friend_count = CARD_FRIENDS_MAX;
+	rig_reload();
+	for (unsigned i = 0; i <= SHARE; i++)
+		length += (size_t)sprintf(domains + length, "a%03u.test\n", i);
+	rig_connect(&luz);
+	rig_send_card(&luz, domains);
+	rig_pass(MINUTE_MS);
+	struct cursor cursor = cursor_of(rig_sent(&luz, MESSAGE_ACCEPT_STATUS).list);
+
+	while (message_next_entry(MESSAGE_ACCEPT_STATUS, &cursor, &entry)) {
+		if (entry.accept_status == ACCEPT_TOO_MANY_DOMAINS)
+			last = entry;
+	}
+	assert_true(bytes_equal(last.domain, text_bytes("a255.test")));
+}
+
 static void reports_a_hold_to_the_new_owner(void **state)
 {
 	(void)state;
@@ -102,7 +131,8 @@ static void sends_no_reports_to_non_friend(void **state)
 	assert_int_equal(rig.record.sent[MESSAGE_ACCEPT_STATUS], 0);
 }
 
-UNIT_MAIN(RIG_TEST(reports_a_used_up_quota_to_that_friend_only), RIG_TEST(reports_a_hold_to_the_new_owner),
+UNIT_MAIN(RIG_TEST(reports_a_used_up_quota_to_that_friend_only),
+        RIG_TEST(reports_domains_beyond_its_share_of_a_card), RIG_TEST(reports_a_hold_to_the_new_owner),
         RIG_TEST(reports_a_refused_probe_before_any_mail_is_queued),
         RIG_TEST(does_not_report_empty_queue_while_listing_fails),
         RIG_TEST(repeats_every_ten_minutes_and_in_a_new_session), RIG_TEST(sends_no_reports_to_non_friend))
