@@ -7,6 +7,8 @@
  */
 #pragma once
 
+#include <limits.h>
+
 #include "cli/common/cli.h"
 
 enum command_group {
@@ -19,7 +21,7 @@ enum command_group {
 };
 
 enum {
-	MANY_ARGUMENTS = 1000, /* max_arguments value for "unlimited" */
+	MANY_ARGUMENTS = INT_MAX, /* max_arguments value for "unlimited" */
 	COMMAND_EXAMPLES_MAX = 4,
 };
 

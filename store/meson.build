@@ -44,4 +44,5 @@ store_lib = static_library('store',
     '-DEXIM_PROGRAM="@0@"'.format(paths['exim_program']),
   ],
   dependencies: [proto_dep, libuv, lmdb, jansson, unistring])
-store_dep = declare_dependency(link_with: store_lib, dependencies: [proto_dep, libuv, lmdb, jansson, unistring])
+store_dep = declare_dependency(link_with: store_lib,
+  dependencies: [proto_dep, libuv, lmdb, jansson, unistring])

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "proto/util/alloc.h"
+#include "store/codec/lines.h"
 #include "store/os/file.h"
 #include "store/os/local_addresses.h"
 
@@ -86,25 +87,35 @@ static void name_from_host(char *out, size_t size)
 	}
 }
 
+/* Returns the first value of Name in the text of tinc.conf, which it modifies. Empty if there is none. */
+static struct bytes find_tinc_name(char *text)
+{
+	struct lines lines = lines_of(text_bytes(text));
+	struct line line;
+
+	for (char *sign = strchr(text, '='); sign != NULL; sign = strchr(sign, '='))
+		*sign = ' '; /* the sign is optional, and so are the blanks around it */
+	while (lines_next(&lines, &line)) {
+		if (line.count > 1 && fields_match_any_case(line.fields[0], text_bytes("Name")))
+			return line.fields[1];
+	}
+	return text_bytes("");
+}
+
 /* Uses tinc's node name, or else the host name. */
 void autodetect_name(const struct paths *paths, char *out, size_t size)
 {
 	static const char generated[] = "fd42_"; /* vpn.sh names a node after its address */
 	char path[PATH_MAX];
 
-	out[0] = '\0';
 	snprintf(path, sizeof path, "%s/etc/tinc/%s/tinc.conf", paths->prefix, paths->net);
 	char *text = file_read(path);
-	const char *name = text != NULL ? strstr(text, "Name") : NULL;
+	struct bytes name = text != NULL ? find_tinc_name(text) : text_bytes("");
 
-	if (name != NULL) {
-		name += strlen("Name");
-		name += strspn(name, " \t=");
-		if (strncmp(name, generated, strlen(generated)) != 0)
-			snprintf(out, size, "%.*s", (int)strcspn(name, " \t\r\n"), name);
-	}
+	snprintf(out, size, "%.*s", (int)name.length, (const char *)name.data);
 	free(text);
-	if (out[0] == '\0')
+	/* tinc expands a name such as $HOST. */
+	if (out[0] == '\0' || out[0] == '$' || strncmp(out, generated, strlen(generated)) == 0)
 		name_from_host(out, size);
 }
 

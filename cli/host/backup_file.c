@@ -44,8 +44,22 @@ enum exit_status backup_file_read(struct backup_file *backup, const char *name)
 	return status;
 }
 
+/* Returns true if the first header is complete, but lacks the magic of a tar archive. */
+static bool has_other_format(struct bytes archive)
+{
+	enum { HEADER_SIZE = 512, MAGIC_OFFSET = 257 };
+
+	return archive.length >= HEADER_SIZE &&
+	       memcmp(archive.data + MAGIC_OFFSET, "ustar", strlen("ustar")) != 0;
+}
+
 enum exit_status backup_file_fail(const struct backup_file *backup)
 {
+	if (has_other_format(buffer_bytes(&backup->archive)))
+		return fail_as(ERROR_INVALID_VALUE,
+		        _("Decrypt or decompress it first. To keep the keys off the disk, pipe the\n"
+		          "result to this command, with \"-\" as the file name."),
+		        _("%s is encrypted, compressed or not a backup"), backup->name);
 	return fail_as(ERROR_INVALID_VALUE, "", _("%s is not a complete backup"), backup->name);
 }
 

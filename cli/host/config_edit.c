@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -110,11 +109,6 @@ void edit_fini(struct edit *edit)
 }
 
 /* Ignores case, since a word may be a friend's name. */
-static bool is_same_word(struct bytes a, struct bytes b)
-{
-	return a.length == b.length && strncasecmp((const char *)a.data, (const char *)b.data, a.length) == 0;
-}
-
 static bool line_matches(const char *text, unsigned field, const char *value)
 {
 	struct line line, words;
@@ -129,7 +123,8 @@ static bool line_matches(const char *text, unsigned field, const char *value)
 	if (field + words.count > line.count || field + words.count > LINE_FIELDS_MAX)
 		return false;
 	for (unsigned i = 0; i < words.count; i++) {
-		if (!field_is(words.fields[i], "*") && !is_same_word(line.fields[field + i], words.fields[i]))
+		if (!field_is(words.fields[i], "*") &&
+		        !fields_match_any_case(line.fields[field + i], words.fields[i]))
 			return false;
 	}
 	return words.count > 0;
@@ -171,6 +166,16 @@ bool edit_line(
 	edit->texts[file] = buffer_take_text(&out);
 	edit->is_changed[file] |= has_matched || replacement != NULL;
 	return has_matched;
+}
+
+void edit_append(struct edit *edit, enum config_file file, const char *line)
+{
+	char *old = edit->texts[file];
+	bool has_line_end = old[0] == '\0' || old[strlen(old) - 1] == '\n';
+
+	MEMORY(asprintf(&edit->texts[file], "%s%s%s\n", old, has_line_end ? "" : "\n", line) >= 0);
+	edit->is_changed[file] = true;
+	free(old);
 }
 
 static bool takes_domain(const char *setting)
@@ -265,4 +270,24 @@ enum exit_status edit_save(struct edit *edit)
 			return fail_file(path_join(paths->etc, config_file_names[file]).text);
 	}
 	return reload_daemon(edit->cli);
+}
+
+bool edit_convert_line_ends(const struct cli *cli)
+{
+	char *text = file_read(path_join(cli->paths.etc, config_file_names[FILE_CONF]).text);
+	bool has_cr = text != NULL && strchr(text, '\r') != NULL;
+	struct edit edit;
+
+	free(text);
+	if (!has_cr)
+		return true;
+	bool is_done = edit_open(&edit, cli);
+
+	if (is_done) {
+		edit_line(&edit, FILE_CONF, 0, "", NULL); /* matches nothing, but rewrites each line */
+		edit.is_changed[FILE_CONF] = true;
+		is_done = edit_save(&edit) == EXIT_OK;
+	}
+	edit_fini(&edit);
+	return is_done;
 }

@@ -45,6 +45,9 @@ void edit_fini(struct edit *edit);
 bool edit_line(
         struct edit *edit, enum config_file file, unsigned field, const char *value, const char *replacement);
 
+/* Appends `line` to `file`. Unlike edit_line(), it does not parse the existing lines. */
+void edit_append(struct edit *edit, enum config_file file, const char *line);
+
 /*
  * If `setting` takes a domain, host name or email address, converts a Unicode one at the start of `value` to
  * ASCII, in place in a buffer of `size` bytes. Leaves an invalid name for the parser to report.
@@ -60,6 +63,9 @@ struct friend_line friend_line_of(const struct friend *friend, const char *flags
 
 /* Validates and writes the changes, then asks meshd to reload if it is running. */
 enum exit_status edit_save(struct edit *edit);
+
+/* Converts any other line ends in meshd.conf to LF, which the scripts that edit the file require. */
+bool edit_convert_line_ends(const struct cli *cli);
 
 /* Opens /etc/meshd/NET, checks its owner and mode, and locks it. Leaves it closed on failure. */
 bool config_directory_open(const struct cli *cli, struct config_directory *out);

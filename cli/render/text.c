@@ -123,6 +123,19 @@ struct label time_label(long long unix_s, bool with_seconds)
 	return label;
 }
 
+char *shell_word_new(const char *text)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
+	const char *quote = text[strspn(text, plain)] == '\0' ? "" : "'";
+	struct buffer word = {.max = SIZE_MAX};
+
+	buffer_append_texts(&word, quote);
+	for (const char *at = text; *at != '\0'; at++)
+		buffer_append_texts(&word, *at == '\'' ? "'\\''" : (char[]){*at, '\0'});
+	buffer_append_texts(&word, quote);
+	return buffer_take_text(&word);
+}
+
 int text_width(const char *text, size_t length)
 {
 	int width = 0;

@@ -66,6 +66,9 @@ struct label ago_label(long long age_s);
 /* Returns "2026-12-26 07:04" in local time, or "2026-12-26 07:04:59". */
 struct label time_label(long long unix_s, bool with_seconds);
 
+/* Returns `text`, quoted if necessary, as one word of a printed command. The caller frees it. */
+char *shell_word_new(const char *text);
+
 /* Returns the columns that `length` bytes of UTF-8 take when printed. Style markers take none. */
 int text_width(const char *text, size_t length);
 

@@ -2,6 +2,7 @@
 #include "store/codec/lines.h"
 
 #include <sodium.h>
+#include <strings.h>
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
@@ -90,6 +91,11 @@ void line_split(const char *at, const char *end, struct line *out)
 bool field_is(struct bytes field, const char *text)
 {
 	return bytes_equal(field, text_bytes(text));
+}
+
+bool fields_match_any_case(struct bytes a, struct bytes b)
+{
+	return a.length == b.length && strncasecmp((const char *)a.data, (const char *)b.data, a.length) == 0;
 }
 
 bool field_number(struct bytes field, uint64_t max, uint64_t *out)

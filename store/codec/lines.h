@@ -47,6 +47,9 @@ void line_split(const char *at, const char *end, struct line *out);
 /* Returns true if the field equals `text`. */
 bool field_is(struct bytes field, const char *text);
 
+/* Returns true if two fields are equal except for ASCII case. */
+bool fields_match_any_case(struct bytes a, struct bytes b);
+
 /* Parses a decimal number of at most `max`, without sign or leading zero. Leaves `out` alone on failure. */
 bool field_number(struct bytes field, uint64_t max, uint64_t *out);
 

@@ -107,7 +107,9 @@ static const struct description {
         [CONFIG_BAD_NAME] = {"bad_name", N_("invalid name \"%s\": %s"), NULL},
         [CONFIG_BAD_KEY] = {"bad_key", "KEY: %s%s", NULL},
         [CONFIG_BAD_LIMIT] = {"bad_limit", N_("%s must be \"no\" or a number up to %s"), NULL},
-        [CONFIG_BAD_QUOTA] = {"bad_quota", N_("expected: queue_quota MESSAGES MIB [NAME]"),
+        [CONFIG_BAD_QUOTA] = {"bad_quota",
+                N_("expected: queue_quota MESSAGES MIB [NAME], with 1 to 10000000 messages and 1 to 1048576 "
+                   "MiB"),
                 N_("Example: queue_quota 10000 4096")},
         [CONFIG_BAD_LIFETIME] = {"bad_lifetime", N_("queue_lifetime must be a number of days from 30 to 100"),
                 N_("Example: queue_lifetime 60")},
@@ -149,6 +151,11 @@ static const struct description {
                 N_("Ask both friends for their current key lines.")},
         [CONFIG_UNKNOWN_FRIEND] = {"unknown_friend", N_("%s is not in the friends file"), NULL},
         [CONFIG_FRIEND_IS_BLOCKED] = {"friend_is_blocked", N_("%s is also in the friends file"), DELETE_ONE},
+        [CONFIG_TOO_MANY_FRIENDS] = {"too_many_friends", N_("a server can have at most %s%s friends"),
+                N_("Delete this line and any that follow it.")},
+        [CONFIG_TOO_MANY_DOMAINS] = {"too_many_domains",
+                N_("the names of a server's domains can total at most %s%s KiB"),
+                N_("Delete this line and any that follow it.")},
 
         [CONFIG_NO_NAME] = {"no_name", N_("the \"name\" setting is missing"),
                 N_("Add a line such as: name luz")},
@@ -207,7 +214,8 @@ static const char *second_argument(const struct config_error *error, char *numbe
 	if (error->code == CONFIG_BAD_KEY)
 		return key_error_text((enum key_error)error->detail);
 	if (error->code == CONFIG_TOO_MANY_VALUES || error->code == CONFIG_BAD_LIMIT ||
-	        error->code == CONFIG_HOME_IS_RELAY) {
+	        error->code == CONFIG_HOME_IS_RELAY || error->code == CONFIG_TOO_MANY_FRIENDS ||
+	        error->code == CONFIG_TOO_MANY_DOMAINS) {
 		snprintf(number, size, "%d", error->detail);
 		return number;
 	}

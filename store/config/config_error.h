@@ -66,6 +66,8 @@ enum config_error_code {
 	CONFIG_SAME_ADDRESS,      /* subject and other: the two friends' names */
 	CONFIG_UNKNOWN_FRIEND,    /* subject: the unknown name */
 	CONFIG_FRIEND_IS_BLOCKED, /* subject: the friend's name */
+	CONFIG_TOO_MANY_FRIENDS,  /* detail: the maximum */
+	CONFIG_TOO_MANY_DOMAINS,  /* detail: the maximum, in KiB */
 
 	CONFIG_NO_NAME,
 	CONFIG_NO_VPN_ADDRESS,

@@ -142,3 +142,15 @@ def test_public_address_replaces_same_family_and_host_name_replaces_both(server)
 def test_log_level_is_info_or_debug(server):
     assert "info, debug" in server.refuses("config", "set", "log_level", "verbose")
     server.ok("config", "set", "log_level", "debug")
+
+
+@pytest.mark.parametrize("line_end", [b"\r\n", b"\r"])
+def test_scripts_get_meshd_conf_with_line_feeds(server, line_end):
+    conf = server.etc / "meshd.conf"
+    clean = conf.read_bytes()
+    server.stub_script("undo.sh", 'grep -x "exit ana" "$etc/meshd.conf"')
+    server.stub_script("setup/web.sh", 'grep -x "exit ana" "$etc/meshd.conf"\n')
+    for command in ("undo", "--yes"), ("setup", "web", "--yes"):
+        conf.write_bytes((clean + b"exit ana\n").replace(b"\n", line_end))
+        assert "exit ana\n" in server.run(*command)[1]
+        assert conf.read_bytes() == clean + b"exit ana\n"

@@ -100,3 +100,13 @@ def test_unanswered_test_from_the_vpn_is_reported_without_failing(server, doctor
 @pytest.mark.parametrize("options, count", [("ro", 1), ("rw,emergency_ro", 1), ("rw,errors=remount-ro", 0)])
 def test_reports_a_read_only_disk_once(doctor, options, count):
     assert codes(doctor(f"findmnt() {{ echo /var {options}; }}", "15-disk")).count("disk_read_only") == count
+
+
+def test_checks_a_thousand_domains(server, daemon, doctor):
+    domains = [f"customer{number:04}.example" for number in range(1000)]
+    server.append("domains", "\n".join(domains))
+    records = [
+        {"zone": zone, "note": "own_server", "line": "x" * 200} for zone in (*domains[1:], "other.example")
+    ]
+    daemon.answer({"state": "mail_arrives", "domains": [], "dns_records": records})
+    assert [each["domain"] for each in doctor("", "60-spf")[1]] == domains[1:]

@@ -106,3 +106,25 @@ def test_a_move_says_when_it_is_remembered(server, daemon):
     daemon.answer_to("dns", {"dns_records": [{"zone": "luz.example", "name": "luz.example", **record}]})
     assert "remember" not in server.ok("dns", "--move", "all")
     assert "will remember that luz.example" in server.ok("dns", "--move", "luz.example")
+
+
+def test_refuses_more_domains_than_fit_in_a_card(server):
+    domains = [f"{number:023}.example" for number in range(127 * 1024 // 32)]
+    server.ok("domain", "add", *domains, domains[0])
+    assert server.read("domains").split() == domains
+    assert "at most 127 KiB" in server.refuses("domain", "add", "luz.example")
+
+
+@pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
+def test_edits_a_file_with_any_line_end(server, line_end):
+    text = line_end.join(["\ufeff# Mine", "a.example # old", "b.example", "c.example"])
+    (server.etc / "domains").write_bytes(text.encode())
+    server.ok("domain", "add", "d.example")
+    server.ok("domain", "remove", "b.example")
+    assert server.read("domains") == "a.example # old\nc.example\nd.example\n"
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
+def test_names_utf16_as_the_cause(server, encoding):
+    (server.etc / "domains").write_text("# Mine\nluz.example\n", encoding=encoding)
+    assert "domains: the file is encoded in UTF-16" in server.fails("domain", "list")

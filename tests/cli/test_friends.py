@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """meshctl friend and block, with an externally managed VPN."""
 
+import base64
+import hashlib
 import json
 import re
 import time
@@ -303,3 +305,17 @@ def test_existing_names_that_differ_only_in_case_stay_distinct(server, key_line_
     (server.etc / "friends").write_text(server.read("friends").replace("rosa ", "Ana "))
     assert "Ana may carry" in server.ok("friend", "allow", "Ana")
     assert "no friend" in server.refuses("friend", "allow", "ANA")
+
+
+def test_refuses_more_friends_than_fit_in_a_card(server, key_line_of):
+    def entry(number):
+        key = number.to_bytes(32, "big")
+        checksum = hashlib.blake2b(b"correomesh key line" + key, digest_size=32).digest()[:4]
+        text = base64.b32encode(key + checksum).decode().lower().rstrip("=")
+        return f"f{number} {text} fd00::{number}\n"
+
+    server.append("friends", "".join(map(entry, range(1, 256))))
+    server.ok("friend", "add", key_line_of("ana"))
+    assert "at most 256 friends" in server.refuses("friend", "add", key_line_of("eva", "10.66.0.12"))
+    server.ok("friend", "remove", "ana")
+    server.ok("friend", "add", key_line_of("eva", "10.66.0.12"))

@@ -301,3 +301,20 @@ def test_restore_writes_nothing_from_invalid_archive(server, build):
     for file in (archive, server.etc / "meshd.conf", server.prefix / "missing"):
         empty.refuses("restore", file)
     assert not list(empty.prefix.iterdir())
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "#Name = old\nName = luz\n",
+        "# Name of this node\nname=luz\n",
+        "Interface = Name\r\nNAME luz\r\n",
+        "Name = luz\nName = other\n",
+    ],
+)
+def test_reads_the_name_from_tinc_conf_as_tinc_does(blank, text):
+    conf = blank.prefix / f"etc/tinc/{NET}/tinc.conf"
+    conf.parent.mkdir(parents=True)
+    conf.write_bytes(text.encode())
+    blank.ok("init", "--yes", "--vpn-address", "10.66.0.21", "--public-address", "", "--mta", "other")
+    assert blank.ok("config", "get", "name") == "luz\n"

@@ -6,8 +6,8 @@
 is_slow=yes # so that only doctor reports it: the server may send through a smarthost
 
 run_check() {
-	unlisted=$(printf %s "$status" | jq -r '.dns_records[]? | select(.note == "own_server").zone')
-	for domain in $domains; do
-		! printf '%s\n' "$unlisted" | grep -qFx "$domain" || fact spf_mx domain "$domain"
-	done
+	# One jq prints all the facts, since a thousand calls of `fact` take half a minute.
+	printf %s "$status" | jq -c '(env.domains | split(" ")) as $local
+		| [.dns_records[]? | select(.note == "own_server").zone] | unique[]
+		| select(IN($local[])) | {code: "spf_mx", domain: .}'
 }
