@@ -155,9 +155,8 @@ has_name() {
 
 # mx_names: prints the MX hosts of $domains. A domain without MX records is its own host.
 mx_names() {
-	for domain in $domains; do
-		mx_of "$domain" 2>/dev/null | jq -r '.records[]?.host // .domain'
-	done | grep -x '[a-z0-9][a-z0-9.-]*' | sort -u
+	echo "$domains" | jq -Rc '{domains: split(" ")}' | meshd_job mx-lookup 2>/dev/null |
+		jq -r '.answers[] | .records[]?.host // .domain' | grep -x '[a-z0-9][a-z0-9.-]*' | sort -u
 }
 
 # sni_names: if the server chooses among several certificates by SNI, prints the MX hosts that they cover.
