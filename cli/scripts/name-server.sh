@@ -56,7 +56,7 @@ require_protected_config() {
 	bind) exposed_paths d "${bind_config_file%/*}" "$bind_config_file" "$bind_file" ;;
 	powerdns)
 		exposed_paths -d "$powerdns_config_dir/pdns.conf" "$powerdns_config_dir/pdns.d" \
-			"$powerdns_config_dir"/pdns.d/*.conf
+			"$powerdns_config_dir"/pdns.d/*.conf "$zone_list"
 		exposed_paths d "$powerdns_zones"
 		;;
 	esac)
@@ -100,8 +100,9 @@ check_nsd() {
 	for zone in $(nsd_option zones); do
 		! is_pool "$zone" || continue
 		file=$(nsd-checkconf -f -z "$zone" -o zonefile "$nsd_conf")
-		as_server env -C "$zones_dir" sh -c '[ ! -f "$2" ] || nsd-checkzone "$1" "$2"' \
-			- "$zone" "$file" >/dev/null || return
+		# NSD enters its directory as root, so its account may have no access there.
+		as_server sh -c 'cd "$3" 2>/dev/null; [ ! -f "$2" ] || nsd-checkzone "$1" "$2"' \
+			- "$zone" "$file" "$zones_dir" >/dev/null || return
 	done
 }
 

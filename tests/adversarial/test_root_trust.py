@@ -28,7 +28,7 @@ EXCEPTIONS = {  # a pattern for reports, and why they are harmless
     rf"meshctl connect /run/meshd/{NET}/control.sock": "the replies are treated as untrusted",
     rf"(sh|stat) stat /var/lib/meshd/{NET}/tables.*": "only decides whether meshd must rebuild its tables",
     rf"rm \w+ /var/lib/meshd/{NET}/last-queue": "rm follows no link in the last name of a path",
-    r"(rm \w+|sh stat) /var/lib/powerdns/meshd-dnssec.sqlite3": "root only tests for it, or deletes it",
+    r"(rm \w+|sh stat) /var/lib/powerdns/.*-dnssec.sqlite3": "root only tests for it, or deletes it",
     rf"touch open {QUEUE}/expired": "it is in root's directory, and root does not read it",
     rf"[\w-]+ (connect|bind|unlink) {QUEUE}/(public|private)/\w+": "the postfix account; see SECURITY.md",
 }
@@ -37,7 +37,7 @@ SQLITE_BACKEND = """
 sqlite3 /var/lib/powerdns/pdns.sqlite3 </usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
 rm /etc/powerdns/pdns.d/*
 cp /usr/share/doc/pdns-backend-sqlite3/examples/gsqlite3.conf /etc/powerdns/pdns.d/
-chown -R pdns: /var/lib/powerdns
+chown pdns: /var/lib/powerdns /var/lib/powerdns/pdns.sqlite3 # as its postinst and README.Debian do
 """
 # Many guides include rndc.key, which belongs to the server's account.
 BIND_OPTIONS = """
@@ -52,7 +52,7 @@ NAME_SERVERS = {  # the unit, and how its operator has prepared it
     "nsd": ("nsd", NSD_ZONE),
     "knot": ("knot", ""),
     "bind": ("named", BIND_OPTIONS),
-    "powerdns-files": ("pdns", "cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: ."),
+    "powerdns-files": ("pdns", ""),
     "powerdns-sqlite": ("pdns", SQLITE_BACKEND),
 }
 

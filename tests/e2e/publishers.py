@@ -41,7 +41,6 @@ def create_community(build):
     community.befriend("ana", "rosa", "paz")
     community["paz"].add_packages("pdns-backend-bind")
     community.signer.install_anchor(community["paz"])  # add_packages() hid the anchor
-    community["paz"].sh("cd /var/lib/powerdns; touch supermaster.conf; chown -R pdns: .")
     return community
 
 
