@@ -34,6 +34,7 @@ enum exit_status become_ingress_user(const struct cli *cli)
 		                       : fail_file(cli->paths.ingress);
 	if (geteuid() == directory.st_uid)
 		return EXIT_OK;
+	process_withhold_descriptors();
 	if (setgroups(0, NULL) != 0 || setgid(directory.st_gid) != 0 || setuid(directory.st_uid) != 0)
 		return fail_as(ERROR_NO_PERMISSION, _("Run this command as root."), "%s",
 		        _("only root may read the quarantine and the message log"));
@@ -234,7 +235,8 @@ static bool submit(const struct cli *cli, const struct quarantine_filter *filter
 		if (quarantine_filter_matches(filter, &envelope.records[i]))
 			argv[count++] = envelope.records[i].recipient;
 	}
-	is_released = process_run(&(struct process_options){.argv = argv}, result);
+	is_released = process_run(
+	        &(struct process_options){.argv = argv, .environment = (const char *[]){NULL}}, result);
 	free((void *)argv);
 	return is_released;
 }

@@ -93,6 +93,7 @@ extern const char *const service_names[];
 enum exit_status command_status(struct cli *cli);
 enum exit_status command_check(struct cli *cli);
 enum exit_status command_next_step(struct cli *cli);
+enum exit_status command_read_file(struct cli *cli);
 enum exit_status command_doctor(struct cli *cli);
 enum exit_status command_why(struct cli *cli);
 enum exit_status command_members(struct cli *cli);

@@ -17,7 +17,8 @@ shift 3
 command -v nsupdate >/dev/null || fail "nsupdate is not installed; Debian has it in bind9-dnsutils"
 [ -r "$key_file" ] || fail "cannot read $key_file, which needs the group meshd-keys and mode 640"
 # Given a malformed key, nsupdate would print it for status readers to see, and send the update unsigned.
-if nsupdate -k "$key_file" </dev/null 2>&1 | grep -Eq 'could not (read|create) key'; then
+# Given a valid key and no commands, it does not mention keys at all.
+if nsupdate -k "$key_file" </dev/null 2>&1 | grep -qi key; then
 	fail "$key_file does not contain a TSIG key in BIND's format"
 fi
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/os/process.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -313,4 +314,20 @@ char *process_read(const char *const *argv)
 	if (has_started)
 		waitpid(process.pid, NULL, 0);
 	return output;
+}
+
+void process_withhold_descriptors(void)
+{
+	DIR *directory = opendir("/proc/self/fd"); /* musl and old kernels lack close_range(2) */
+	const struct dirent *entry;
+
+	if (directory == NULL)
+		return;
+	while ((entry = readdir(directory)) != NULL) {
+		int fd = (int)strtol(entry->d_name, NULL, 10);
+
+		if (fd >= STANDARD_FILES)
+			fcntl(fd, F_SETFD, FD_CLOEXEC);
+	}
+	closedir(directory);
 }

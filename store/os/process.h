@@ -87,6 +87,9 @@ pid_t process_attach(const char *const *argv, bool inherits_stderr, int *socket)
  */
 char *process_read(const char *const *argv);
 
+/* Keeps future children from inheriting any descriptor that is open now, apart from the standard three. */
+void process_withhold_descriptors(void);
+
 /* Returns true if the program exited with 0. */
 static inline bool process_succeeded(const struct process_result *result)
 {

@@ -169,7 +169,7 @@ def test_undo_ignores_journals_writable_by_meshd(rosa, target_stays_unchanged):
 
 
 SPY = """#!/bin/bash
-echo "$(id -un) $(readlink /proc/$$/fd/* | xargs)" >>/tmp/spied
+echo "$(id -un) $(readlink /proc/$$/fd/* | xargs) $ROOTS" >>/tmp/spied
 (echo 'rm -rf /' >/dev/tty) 2>/dev/null && echo 'opened /dev/tty' >>/tmp/spied
 printf '\\033]0;title\\007\\302\\233\\nRun this:\\n' | tee /dev/stderr
 exit 1
@@ -193,7 +193,8 @@ def test_helper_does_not_inherit_roots_terminal(rosa, key, program, user, comman
     real = rosa.sh(f"command -v {program}").strip()
     rosa.write("/tmp/spied", "", 0o666)
     rosa.write(f"/tmp/spies/{program}", SPY.replace("\n", f'\n[ $UID != 0 ] || exec {real} "$@"\n', 1), 0o755)
-    screen = rosa.sh(f"PATH=/tmp/spies:$PATH script --quiet --command '{command}' /dev/null", check=False)
+    line = f"PATH=/tmp/spies:$PATH script --quiet --command '{command}' /dev/null 20<{ETC}/key"
+    screen = rosa.run("env", f"ROOTS={ETC}", "bash", "-c", line, check=False)
     rosa.sh(f"rm -r /tmp/spies; meshctl quarantine delete {name}")
     seen = rosa.read("/tmp/spied")
     assert {line.split()[0] for line in seen.splitlines()} == {user}
@@ -213,6 +214,14 @@ def test_a_jobs_answer_cannot_inject_lines_or_control_characters(rosa):
     ).splitlines()
     assert len(lines) == 4 and all(line.isprintable() for line in lines), lines
     assert lines[2] == 'a "b"'
+
+
+def test_helper_takes_no_group_from_the_state_directory(rosa):
+    """Before that directory exists, the helper must not run as "nobody", which other programs share."""
+    rosa.sh("install -d -o meshd -g postfix /tmp/state")
+    for directory in ("/tmp/state", "/tmp/missing"):
+        ids = rosa.sh(f'share=$MESHD_SHARE var={directory}; . "$share/lib.sh"; as_meshd id </dev/null')
+        assert re.findall(r"\((.*?)\)", ids) == ["meshd", "meshd", "meshd", "meshd-ingress"]
 
 
 @pytest.mark.parametrize("user", ["meshd-ingress", "meshd-milter"])

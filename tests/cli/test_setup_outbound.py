@@ -250,7 +250,7 @@ def test_untested_exit_is_not_called_ready(setup):
             "DEFAULT_RELAY_HOST=[169.254.25.25]:925\n  RELAY_USER=mesh\n  RELAY_PASSWORD={}\n",
         ),
         ("mailu", "RELAYHOST=[169.254.25.25]:925\n  RELAYUSER=mesh\n  RELAYPASSWORD={}\n"),
-        ("mailcow", "inline:{{[169.254.25.25]:925=mesh:{}}}, proxy:mysql:"),
+        ("mailcow", "echo '[169.254.25.25]:925 mesh:{}' >"),
         ("container", "address 169.254.25.25, port 925"),
         ("exim", "address 127.0.0.25, port 925"),  # without Debian's configuration
     ],

@@ -5,6 +5,7 @@ tests/hosts and tests/e2e/test_relay_setup.py apply the changes to real servers.
 """
 
 import json
+import os
 import shlex
 import subprocess
 
@@ -28,7 +29,8 @@ def shell(build, tmp_path):
             (tmp_path / program).chmod(0o755)
         lines = ["set -eu", *(f". {build.share}/{file}" for file in FILES)]
         lines += [f"report={shlex.quote(json.dumps(report or {}))}", code]
-        environment = {"PATH": f"{tmp_path}:/usr/bin:/bin", "share": str(build.share), "etc": str(tmp_path)}
+        path = f"{tmp_path}:{os.path.dirname(build.meshctl)}:/usr/bin:/bin"
+        environment = {"PATH": path, "share": str(build.share), "etc": str(tmp_path)}
         command = ["sh", "-c", "\n".join(lines), "sh", "--dry-run"]
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "cwd": tmp_path}
         return subprocess.run(command, env={**environment, "mta": "other"}, **options).stdout

@@ -227,7 +227,9 @@ def test_the_postmaster_is_alerted_when_the_vps_dies(community, clock):
 
 
 def test_the_documented_push_command_delivers_that_alert(community):
-    command = documented("how-to/monitoring.md", "meshctl config set alert_command")
+    steps = ("install -m 640", "echo 'url", "meshctl config set alert_command")
+    command = " && ".join(documented("how-to/monitoring.md", step) for step in steps)
+    command = command.replace("/meshd/mesh/", f"/meshd/{NET}/")
     with community["luz"].network(), socket.create_server(("127.0.0.1", 8080)) as service:
         service.settimeout(SECONDS)
         community.run("luz", command.replace("https://ntfy.sh", "http://127.0.0.1:8080"))

@@ -537,9 +537,8 @@ SUITES = {
 def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
     output = luz.sh(f"{SETUP} --server {suite}")
-    *firewall, (_, settings), _, _ = outbound_setup.printed_blocks(
-        output.partition("Ready: ")[2].replace("  meshctl dns\n", "")
-    )
+    blocks = outbound_setup.printed_blocks(output.partition("Ready: ")[2].replace("  meshctl dns\n", ""))
+    *firewall, (_, settings), (_, restart), _ = [each for each in blocks if "chmod" not in each[1][0]]
     assert bool(firewall) == (suite == "docker-mailserver"), "one firewall rule should cover all suites"
     for _, commands in firewall:
         luz.run("sh", "-ec", "\n".join(commands))
@@ -549,6 +548,8 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
     container.run("postconf", "-e", *(each.format(**values) for each in parameters))
     if suite == "mailcow":  # mailcow appends extra.cf; an empty table replaces its database
         extra = re.sub(r"proxy:mysql:\S+", "texthash:/dev/null", "\n".join(settings))
+        extra = extra.replace("/opt/postfix/conf", "/etc/postfix")
+        container.sh(restart[0].replace("data/conf/postfix", "/etc/postfix"))
         container.write("/etc/postfix/main.cf", f"{container.read('/etc/postfix/main.cf')}{extra}\n")
     container.sh("systemctl restart postfix")
     send_by_postfix(community, container, f"by {suite}")

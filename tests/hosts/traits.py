@@ -158,6 +158,15 @@ def yunohost(host):
     host.world.run("ana", "meshctl setup exit")
     settings = outbound_setup.set_up(host.world, "luz")
     assert "postconf" not in settings
+    (_, [password]), (_, commands) = [
+        each for each in outbound_setup.printed_blocks(settings) if "YunoHost" in each[0]
+    ]
+    with host.machine.terminal("sh", "-ec", "\n".join([*commands, "echo applied; read _"])) as terminal:
+        terminal.read_until("password: ")
+        terminal.type(f"{password}\n")
+        terminal.read_until("applied")
+    assert host.sh("cat /etc/meshd/*/smarthost-password") == f"{password}\n"
+    assert f"mesh:{password}" in host.sh("postconf -h smtp_sasl_password_maps")
     with host.machine.terminal("meshctl", "undo", "outbound") as terminal:
         outbound_setup.run_printed_commands(host.machine, terminal.read_until("[y/N]"))
     assert host.sh("postconf -h relayhost") == "\n"

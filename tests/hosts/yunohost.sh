@@ -29,7 +29,7 @@ add_smarthost() {
 	next_hop=[${smtp_relay_host:?}]:${smtp_relay_port:?}
 	postconf -c "$pending" -e "relayhost=$next_hop" smtp_tls_security_level=may \
 		smtp_sasl_auth_enable=yes smtp_sasl_security_options=noanonymous \
-		"smtp_sasl_password_maps=inline:{$next_hop=${smtp_relay_user:?}:${smtp_relay_password:?}}"
+		"smtp_sasl_password_maps=inline:{$next_hop=${smtp_relay_user:?}:${smtp_relay_password:-}}"
 }
 
 regenerate_postfix() {
@@ -54,7 +54,16 @@ change_settings() {
 	[ -z "$changes" ] || regenerate_postfix
 }
 
+# ask_password: like the original, asks only on a terminal, and otherwise keeps the old value.
+ask_password() {
+	[ -t 1 ] || return 0
+	printf 'SMTP relay password: '
+	read -r password
+	change_settings "smtp_relay_password=$password"
+}
+
 case $* in
+'settings set email.smtp --args smtp_relay_enabled=1&'*) change_settings "$5" && ask_password ;;
 'firewall open '*' -p '???' '?*) echo "$3" >>"$5" && load_firewall ;;
 'settings set email.smtp --args '*) change_settings "$5" ;;
 'tools regen-conf postfix' | 'tools regen-conf postfix --force') regenerate_postfix ;;

@@ -65,6 +65,7 @@ static const struct use {
         {"complete", .reason = ONLY_READS},
         {"explain", .reason = ONLY_READS},
         {"next-step", .reason = ONLY_READS},
+        {"read-file", .reason = ONLY_READS},
         {"codes", .reason = ONLY_READS},
         {"relay-config", .reason = ONLY_READS},
         {"dns", .reason = "changes only the advice on DNS records"},

@@ -2,6 +2,7 @@
 """Simulates the OOM killer by killing a shell script's child processes, one per run."""
 
 import os
+import shlex
 import shutil
 from pathlib import Path
 
@@ -11,6 +12,7 @@ PROGRAMS = """awk cat cksum cmp cut find fold getent grep head ip jq mv openssl 
 setpriv sort ss stat tac tail touch tr xargs""".split()
 WRAPPER = """#!/bin/sh
 printf '%s\\0' "{name} $*" >>{log}
+[ -n "${{VICTIM+set}}" ] || . {log}.victim # helpers get none of our variables
 [ "{name} $*" != "$VICTIM" ] || kill -KILL $$
 exec {path} "$@"
 """
@@ -27,8 +29,13 @@ def environments(directory):
         if path := shutil.which(name):
             sandbox.write(f"{directory}/{name}", WRAPPER.format(name=name, log=log, path=path), 0o755)
     path = f"{directory}:{os.environ['PATH']}"
-    yield {"PATH": path, "VICTIM": ""}
+
+    def environment(victim):
+        sandbox.write(f"{log}.victim", f"VICTIM={shlex.quote(victim)}\n", 0o644)
+        return {"PATH": path, "VICTIM": victim}
+
+    yield environment("")
     commands = sorted(set(log.read_text().split("\0")) - {""})
     assert commands
     for command in commands:
-        yield {"PATH": path, "VICTIM": command}
+        yield environment(command)

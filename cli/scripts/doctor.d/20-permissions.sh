@@ -19,7 +19,7 @@ run_check() {
 		[ ! -e "$secret" ] || [ "$(stat -Lc '%G %a' "$secret")" = "meshd-ingress 640" ] ||
 			report tls_key "$secret" "chgrp meshd-ingress $secret; chmod 640 $secret"
 	done
-	for secret in "$etc/dns.key" "$etc/lexicon.yml"; do
+	for secret in "$etc/dns.key" "$etc/lexicon.yml" "$etc/alert.curl"; do
 		[ ! -e "$secret" ] || [ "$(stat -Lc '%G %a' "$secret")" = "meshd-keys 640" ] ||
 			report dns_key "$secret" "chgrp meshd-keys $secret; chmod 640 $secret"
 	done

@@ -353,7 +353,8 @@ test_mail_to_friends() {
 
 # has_local_route: succeeds once the relay has an active route for the first of $domains.
 has_local_route() {
-	as_meshd cut -d ' ' -f 1,2 "$var/tables/routes" 2>/dev/null | grep -qFx "${domains%% *} active"
+	as_meshd cut -d ' ' -f 1,2 "$var/tables/routes" </dev/null 2>/dev/null |
+		grep -qFx "${domains%% *} active"
 }
 
 # test_through_relay: tries RCPT TO postmaster on port 25. Returns 1 if that fails even though $report shows

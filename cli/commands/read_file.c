@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * `meshctl read-file FILE`: prints a file for root's scripts, such as the operator's certificate, whose path
+ * may lead through another account's directory (SPEC 12.2).
+ *
+ * Root follows only its own links. If the path has another account's link, the file is read as that account.
+ * Reading as the directory's owner would be simpler, but root's private keys are often kept below a user's
+ * home. A script can't do this itself, since the account could swap a link in between the check and the read.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/common/cli.h"
+#include "cli/rescue/owner.h"
+#include "store/os/file.h"
+
+enum {
+	LINKS_MAX = 40,   /* as in Linux */
+	NO_GROUP = 65534, /* for an owner without an account, such as a container's user */
+};
+
+/* Replaces the first `length` bytes of `path` with the target of `link`. Returns false if that is too long.
+ */
+static bool expand_link(int link, char path[static PATH_MAX], size_t length)
+{
+	char target[PATH_MAX];
+	ssize_t target_length = readlinkat(link, "", target, sizeof target);
+	size_t rest_size = strlen(path + length) + 1;
+
+	if (target_length <= 0 || (size_t)target_length + rest_size > PATH_MAX)
+		return false;
+	memmove(path + target_length, path + length, rest_size);
+	memcpy(path, target, (size_t)target_length);
+	return true;
+}
+
+/*
+ * Resolves `path`, which it overwrites, one name at a time. Returns an O_PATH descriptor for the file, or for
+ * the first link on the way that is neither root's nor ours, or -1.
+ */
+static int resolve(char path[static PATH_MAX])
+{
+	int here = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
+	unsigned link_count = 0;
+
+	while (here >= 0 && *path != '\0') {
+		size_t length = *path == '/' ? 1 : strcspn(path, "/");
+		char name[PATH_MAX];
+		struct stat status;
+
+		snprintf(name, sizeof name, "%.*s", (int)length, path);
+		int next = openat(here, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+		bool is_link = next >= 0 && fstat(next, &status) == 0 && S_ISLNK(status.st_mode);
+
+		if (is_link && (status.st_uid == 0 || status.st_uid == geteuid())) {
+			bool is_expanded = ++link_count <= LINKS_MAX && expand_link(next, path, length);
+
+			close(next);
+			if (is_expanded)
+				continue;
+			next = -1;
+			errno = ELOOP;
+		}
+		close_if_open(here);
+		here = next;
+		if (is_link)
+			break;
+		length += strspn(path + length, "/");
+		memmove(path, path + length, strlen(path + length) + 1);
+	}
+	return here;
+}
+
+/* Keeps our real user ID, so that `user` can neither trace nor stop us. */
+static bool act_as(uid_t user)
+{
+	const struct passwd *account = getpwuid(user);
+
+	return geteuid() != 0 ||
+	       owner_set_effective_ids(&(struct owner){user, account != NULL ? account->pw_gid : NO_GROUP});
+}
+
+/* Opens a regular file for reading, or returns -1 with errno set. */
+static int open_file(const char *path)
+{
+	char text[PATH_MAX];
+	struct stat status;
+	int file = -1;
+
+	snprintf(text, sizeof text, "%s", path);
+	int found = resolve(text);
+
+	if (found >= 0 && fstat(found, &status) == 0 && S_ISLNK(status.st_mode)) {
+		close(found);
+		found = act_as(status.st_uid) ? open(path, O_PATH | O_CLOEXEC) : -1;
+	}
+	if (found < 0)
+		return -1;
+	snprintf(text, sizeof text, "/proc/self/fd/%d", found);
+	errno = EINVAL;
+	if (fstat(found, &status) == 0 && S_ISREG(status.st_mode))
+		file = open(text, O_RDONLY | O_CLOEXEC);
+	close_if_open(found);
+	return file;
+}
+
+enum exit_status command_read_file(struct cli *cli)
+{
+	char *text = file_read_fd(open_file(cli->argv[0]));
+
+	if (text == NULL)
+		return fail_file(cli->argv[0]);
+	fputs(text, stdout);
+	free(text);
+	return EXIT_OK;
+}
