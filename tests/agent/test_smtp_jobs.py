@@ -347,6 +347,8 @@ def test_postmaster_gets_each_alert_that_no_command_delivers(job, request, setti
     received = []
     with serving(scripted({}, received), "127.0.0.1", connections=2):
         job("alert", subjects=["ana.test"], kind="firing", wants_local_copy=True)
+        if not settings:
+            job("alert", subjects=[], kind="test")
     assert [email.message_from_bytes(each)["To"] for each in received] == recipients
 
 

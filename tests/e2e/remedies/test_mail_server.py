@@ -279,17 +279,20 @@ def test_relay_disk_full(community):
     assert community.query("rosa", "check")["state"] != "failing"
 
 
-@pytest.mark.remedy("relay_mta_down/defers")
-@pytest.mark.parametrize("table", ["relay_domains", "transport"])
-def test_relay_table_is_damaged(community, table):
+@pytest.mark.parametrize("table", ["relay_domains.lmdb", "transport.lmdb", "milter/routes"])
+def test_check_repairs_a_damaged_relay_table(community, table):
     rosa = community["rosa"]
     # Each update repairs the tables, and the recipient list is the last one in a new community.
     community.wait_for_output("rosa", f"cat /var/log/meshd@{NET}.log", "count=1 cause=recipients")
-    rosa.sh(f"dd if=/dev/zero of=/var/lib/meshd/{NET}/tables/{table}.lmdb bs=4096 count=2 conv=notrunc")
-    uncached = f"marta+{table}@{LUZ}"  # smtpd(8) remembers its lookups
+    rosa.sh(f"dd if=/dev/zero of=/var/lib/meshd/{NET}/tables/{table} bs=4096 count=2 conv=notrunc")
+    uncached = f"marta+{table[:6]}@{LUZ}"  # smtpd(8) remembers its lookups
     assert smtp.rcpt(uncached, to=rosa.public, machine=community.external).startswith("451")
-    finding = check(community, "rosa", CRITICAL, "relay_mta_down/defers")
-    community.run("rosa", fix_commands(finding["remedy"])[0])
+    community.check("rosa")
+
+    def is_accepted():
+        return smtp.rcpt(uncached, to=rosa.public, machine=community.external)[:3] != "451"
+
+    wait_until("the relay uses the repaired table", is_accepted, SECONDS, interval=1)
     assert smtp.rcpt(MARTA, to=rosa.public, machine=community.external).startswith("250")
     assert community.query("rosa", "check")["state"] != "failing"
 
