@@ -160,7 +160,7 @@ def fail_to_update_dns(audit):
 
 
 def fail_to_alert(audit):
-    """The guide's curl finds nothing listening. Other programs, such as wget, quote the URL when they fail."""
+    """The guide's curl finds nothing listening. Other programs quote the URL when they fail."""
     ana, guide = audit.machine, "doc/how-to/monitoring.md"
 
     def wait_for_status(number):
