@@ -12,7 +12,8 @@ COMMENT = re.compile(r"/\*.*?\*/(?=\s)", re.S), re.compile(r"(?m)(^|\s)#.*")
 
 PORTABLE = re.compile(
     r"""/(etc|var/lib|var/spool)/meshd.*  # our own
-    | /etc/(aliases|default/grub|dnsmasq\.d/.*|(nsswitch|resolv)\.conf|(sysctl\.d|systemd|tinc|wireguard)(/.*)?)
+    | /etc/(aliases|default/grub|dnsmasq\.d/.*|resolv\.conf|(sysctl\.d|systemd|tinc|wireguard)(/.*)?)
+    | /etc/nsswitch\.conf
     | /etc/yunohost/.*
     | /var/(log/journal/.*|spool)
     | /usr(/local)?/s?bin  # parts of PATH
