@@ -19,6 +19,7 @@
 
 #include "cli/common/cli.h"
 #include "cli/rescue/owner.h"
+#include "store/codec/lines.h"
 #include "store/os/file.h"
 
 enum {
@@ -117,7 +118,12 @@ enum exit_status command_read_file(struct cli *cli)
 
 	if (text == NULL)
 		return fail_file(cli->argv[0]);
-	fputs(text, stdout);
+	struct lines lines = lines_of(text_bytes(text));
+	struct bytes line;
+
+	/* Scripts expect LF line ends, and no byte order mark where two files were joined. */
+	while (lines_next_raw(&lines, &line))
+		printf("%.*s\n", (int)line.length, (const char *)line.data);
 	free(text);
 	return EXIT_OK;
 }
