@@ -143,6 +143,11 @@ def test_only_new_rejection_stops_setup(shell, tmp_path, before, after, start):
     assert output.startswith(start) and ("goes on" in output) == (start != REJECTS), output
 
 
+def test_compares_with_a_baseline_of_many_domains(shell, tmp_path):
+    (tmp_path / "port-25.json").write_text(json.dumps({"domains": replies(250)["domains"] * 5000}))
+    assert shell("server=mox server_port=26; compare_replies", replies(550)).startswith(REJECTS)
+
+
 @pytest.mark.parametrize("cause, goes_on", [("silent", False), ("refused", True)])
 def test_ipv6_does_not_hide_that_ipv4_is_dropped(shell, cause, goes_on):
     report = {"ipv4": {"result": "failed", "cause": cause}, "ipv6": {"result": "passed"}}
@@ -175,6 +180,15 @@ def test_certificate_must_be_intact_and_match_key(shell):
         if is_certificate "$files"; then echo "$files"; fi
     done"""
     assert shell(code) == "a.key a.crt\nboth\n"
+
+
+@pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
+def test_certificate_may_have_byte_order_marks_and_any_line_end(shell, tmp_path, line_end):
+    shell("openssl req -x509 -newkey ed25519 -noenc -subj /CN=x -keyout key -out crt")
+    parts = [(tmp_path / name).read_text() for name in ("key", "crt")]
+    saved = "".join("\ufeff" + part.replace("\n", line_end) for part in parts)
+    (tmp_path / "both").write_bytes(saved.encode())
+    assert shell("is_certificate both && certificate_pair both") == "".join(parts)
 
 
 @pytest.mark.parametrize(

@@ -273,3 +273,17 @@ def test_server_error_does_not_count_as_pass(home, start):
     start(rig.Server, PORT).replies = {"RCPT": "451 4.3.2 Internal server error"}
     found = report(home, "luz.test")
     assert (found["domains"][0]["stranger"]["result"], found["open_relay"]["result"]) == ("failed", "not_run")
+
+
+def test_domains_share_a_transaction_but_a_failure_is_repeated_alone(home, start):
+    server = start(rig.Server, PORT)
+
+    def only_first():
+        recipients = [line for line in server.dialogues[-1].commands if line.startswith("RCPT")]
+        return "250 Ok" if len(recipients) == 1 else "452 4.5.3 One domain at a time"
+
+    server.replies = {"RCPT TO:<postmaster@d10.": only_first, "RCPT TO:<postmaster@d20.": "550 5.1.1 Unknown"}
+    results = report(home, *(f"d{number}.test" for number in range(30)))["domains"]
+    for client in "stranger", "postmaster":
+        assert [each[client]["code"] for each in results] == [250] * 20 + [550] + [250] * 9
+    assert sum("RCPT TO:<postmaster@d" in str(seen.commands) for seen in server.dialogues) < 20

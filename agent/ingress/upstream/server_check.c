@@ -53,19 +53,60 @@ static void on_recipient(void *context, const struct exchange_result *result)
 	        "reason", reason_as_text(exchange_reason(result)).text);
 }
 
-static json_t *test_postmaster(struct ingress *ingress, const char *domain, bool is_external)
+/* Probes from one kind of client. */
+struct prober {
+	struct ingress *ingress;
+	bool is_external;
+	struct upstream *upstream; /* NULL unless its last probe passed */
+	struct address client;
+};
+
+static void close_connection(struct prober *prober)
 {
+	upstream_close(prober->upstream);
+	prober->upstream = NULL;
+	uv_run(&prober->ingress->loop, UV_RUN_DEFAULT);
+}
+
+static json_t *probe_postmaster(struct prober *prober, const char *domain)
+{
+	struct ingress *ingress = prober->ingress;
 	struct upstream_request request = upstream_probe_of(domain);
 	json_t *result = NULL;
 
-	if (is_external) {
-		request.client = upstream_probe_source(UPSTREAM_IPV4, randombytes_random());
+	if (prober->upstream == NULL) {
+		prober->upstream = upstream_open(ingress);
+		prober->client = upstream_probe_source(UPSTREAM_IPV4, randombytes_random());
+	}
+	if (prober->is_external) {
+		request.client = prober->client;
 		request.server = upstream_addr_for_message(
 		        &ingress->upstream_addrs[UPSTREAM_IPV4], UPSTREAM_IPV4, true);
 	}
-	upstream_start(ingress, &request, on_recipient, &result);
-	uv_run(&ingress->loop, UV_RUN_DEFAULT);
+	upstream_send(prober->upstream, &request, on_recipient, &result);
+	while (upstream_is_busy(prober->upstream))
+		uv_run(&ingress->loop, UV_RUN_ONCE);
+	if (strcmp(json_string_value(json_object_get(result, "result")), "passed") != 0)
+		close_connection(prober);
 	return result;
+}
+
+/*
+ * Sets `key` in each entry of `results`. Probes share a transaction while they pass, because Postfix delays
+ * each new one by a second (in_flow_delay). A failure counts only if it occurs on a new connection.
+ */
+static void test_postmasters(struct prober prober, json_t *results, const char *key)
+{
+	for (size_t i = 0; i < json_array_size(results); i++) {
+		json_t *entry = json_array_get(results, i);
+		const char *domain = json_string_value(json_object_get(entry, "domain"));
+		bool is_shared = prober.upstream != NULL;
+
+		json_object_set_new(entry, key, probe_postmaster(&prober, domain));
+		if (is_shared && prober.upstream == NULL)
+			json_object_set_new(entry, key, probe_postmaster(&prober, domain));
+	}
+	close_connection(&prober);
 }
 
 struct relaying {
@@ -143,14 +184,11 @@ bool server_check_run(struct ingress *ingress, uint16_t port, char *const *domai
 	}
 	json_object_set_new(report, "ipv4", test_upstream_addr(ingress, UPSTREAM_IPV4));
 	json_object_set_new(report, "ipv6", test_upstream_addr(ingress, UPSTREAM_IPV6));
-	for (unsigned i = 0; i < domain_count; i++) {
-		json_t *external = test_postmaster(ingress, domains[i], true);
-		json_t *trusted = test_postmaster(ingress, domains[i], false);
-
-		/* "stranger" is the external client. Saved baselines (port-25.json) use this key. */
-		json_array_append_new(results, json_pack("{s:s, s:o, s:o}", "domain", domains[i], "stranger",
-		                                       external, "postmaster", trusted));
-	}
+	for (unsigned i = 0; i < domain_count; i++)
+		json_array_append_new(results, json_pack("{s:s}", "domain", domains[i]));
+	/* "stranger" is the external client. Saved baselines (port-25.json) use this key. */
+	test_postmasters((struct prober){.ingress = ingress, .is_external = true}, results, "stranger");
+	test_postmasters((struct prober){.ingress = ingress}, results, "postmaster");
 	json_object_set_new(report, "domains", results);
 	json_object_set_new(report, "open_relay", test_relaying(ingress));
 	is_printed = json_dumpf(report, stdout, JSON_COMPACT) == 0 && puts("") >= 0 && fflush(stdout) == 0;

@@ -214,11 +214,14 @@ require_safe_bindings() {
 # baseline. Greylisting and client name checks give the same reply before and after, so they don't count.
 # "Authentication required" (530 in RFC 4954, 503 in Stalwart) ranks worst.
 worse_reply() {
-	result --argjson before "$(baseline '.domains // []' | grep . || echo '[]')" --argjson class "$1" '
+	saved_file=$baseline_file # with many domains, its content is too long for an argument
+	[ -e "$saved_file" ] || saved_file=/dev/null
+	result --slurpfile saved "$saved_file" --argjson class "$1" '
 		def rank: if IN(503, 530) then 6 else . / 100 | floor end;
 		first(.domains[]? | .domain as $domain | .stranger
 			| select(.result != "passed" and (.code / 100 | floor) == $class)
-			| ($before | map(select(.domain == $domain).stranger.code | select(. > 0))) as $codes
+			| [$saved[].domains[]? | select(.domain == $domain).stranger.code | select(. > 0)]
+				as $codes
 			| ($codes[0] // 550) as $old
 			| select((.code | rank) > ($old | rank)) | "postmaster@\($domain): \(.reason)")'
 }
