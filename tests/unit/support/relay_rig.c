@@ -507,3 +507,15 @@ bool rig_is_routed_to(const char *domain, const struct person *person)
 {
 	return routes_find_owned(&rig.core->routes, domain, person->key) != NULL;
 }
+
+void rig_fill_friends(void)
+{
+	static struct friend friends[CARD_FRIENDS_MAX];
+
+	memcpy(friends, rig.settings.friends, rig.settings.friend_count * sizeof *friends);
+	for (unsigned i = rig.settings.friend_count; i < CARD_FRIENDS_MAX; i++)
+		friends[i].key[0] = (uint8_t)i;
+	rig.settings.friends = friends;
+	rig.settings.friend_count = CARD_FRIENDS_MAX;
+	rig_reload();
+}

@@ -77,6 +77,9 @@ void rig_finish_job(enum job type);
 /* Applies `rig.settings`, and runs the core. */
 void rig_reload(void);
 
+/* Adds friends that never connect, up to the most that a card can list. */
+void rig_fill_friends(void);
+
 /* Restarts the core from its persisted state. All sessions are closed. */
 void rig_restart(void);
 

@@ -45,18 +45,12 @@ static void reports_a_used_up_quota_to_that_friend_only(void **state)
 static void reports_domains_beyond_its_share_of_a_card(void **state)
 {
 	enum { SHARE = DOMAINS_MAX / (CARD_FRIENDS_MAX + 1) };
-	static struct friend friends[CARD_FRIENDS_MAX];
 	char domains[(SHARE + 1) * sizeof "a000.test\n"];
 	size_t length = 0;
 	struct accept_entry entry, last = {.accept_status = ACCEPT_OK};
 
 	(void)state;
-	memcpy(friends, rig.settings.friends, rig.settings.friend_count * sizeof *friends);
-	for (unsigned i = rig.settings.friend_count; i < CARD_FRIENDS_MAX; i++)
-		friends[i].key[0] = (uint8_t)i;
-	rig.settings.friends = friends;
-	rig.settings.friend_count = CARD_FRIENDS_MAX;
-	rig_reload();
+	rig_fill_friends();
 	for (unsigned i = 0; i <= SHARE; i++)
 		length += (size_t)sprintf(domains + length, "a%03u.test\n", i);
 	rig_connect(&luz);
