@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * meshd(8): parses options and runs the daemon, a job, the policy server, the IDN filter or the port 25
- * guard.
+ * meshd(8): parses options and runs the daemon, a job, the port 25 guard, or one of the helpers of the
+ * relay's Postfix.
  */
 #include <getopt.h>
 #include <signal.h>
@@ -14,14 +14,16 @@
 #include "agent/idn_filter.h"
 #include "agent/jobs/worker.h"
 #include "agent/policy_server.h"
+#include "agent/sts/server.h"
 
 static const struct option options[] = {
         {"net", required_argument, NULL, 'n'},
-        {"prefix", required_argument, NULL, 'p'}, /* for tests */
-        {"job", required_argument, NULL, 'j'},    /* for the daemon itself, and for scripts */
-        {"policy", required_argument, NULL, 'P'}, /* for the relay's Postfix */
-        {"idn-filter", no_argument, NULL, 'i'},   /* for the relay's Postfix */
-        {"guard-port", no_argument, NULL, 'g'},   /* for the unit meshd-relay-guard@ */
+        {"prefix", required_argument, NULL, 'p'},     /* for tests */
+        {"job", required_argument, NULL, 'j'},        /* for the daemon itself, and for scripts */
+        {"policy", required_argument, NULL, 'P'},     /* for the relay's Postfix */
+        {"idn-filter", no_argument, NULL, 'i'},       /* for the relay's Postfix */
+        {"sts-lookup", required_argument, NULL, 's'}, /* for the relay's Postfix */
+        {"guard-port", no_argument, NULL, 'g'},       /* for the unit meshd-relay-guard@ */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -35,7 +37,7 @@ static int usage(FILE *out, int status)
 
 int main(int argc, char **argv)
 {
-	const char *net = NULL, *prefix = "", *job = NULL, *policy = NULL;
+	const char *net = NULL, *prefix = "", *job = NULL, *policy = NULL, *sts_cache = NULL;
 	struct paths paths;
 	bool is_guard = false;
 	int option;
@@ -54,6 +56,9 @@ int main(int argc, char **argv)
 		case 'P':
 			policy = optarg;
 			break;
+		case 's':
+			sts_cache = optarg;
+			break;
 		case 'g':
 			is_guard = true;
 			break;
@@ -68,13 +73,15 @@ int main(int argc, char **argv)
 			return usage(stderr, EXIT_MISCONFIGURED);
 		}
 	}
-	if (net == NULL || optind != argc || !net_name_is_valid(net))
-		return usage(stderr, EXIT_MISCONFIGURED);
 	if (sodium_init() < 0) {
 		fputs("cannot initialize libsodium\n", stderr);
 		return EXIT_FAILURE;
 	}
 	signal(SIGPIPE, SIG_IGN); /* a peer that closes its connection must not kill us */
+	if (sts_cache != NULL)
+		return sts_server_main(sts_cache, argv + optind);
+	if (net == NULL || optind != argc || !net_name_is_valid(net))
+		return usage(stderr, EXIT_MISCONFIGURED);
 	paths_init(&paths, prefix, net);
 	if (is_guard)
 		guard_main(&paths);

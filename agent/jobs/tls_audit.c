@@ -17,7 +17,8 @@
 enum {
 	POLICY_TIMEOUT_MS = 15000,
 	AUDIT_TIMEOUT_MS = 33000,
-	POLICY_SIZE_MAX = 65536,   /* RFC 8461 3.3 */
+	POLICY_SIZE_MAX = 65536, /* RFC 8461 3.3 */
+	HTTP_STATUS_LENGTH = 3,
 	CERTIFICATE_NAMES_MAX = 8, /* names to look up for each relay */
 };
 
@@ -48,13 +49,25 @@ static struct tls_host *add_host(struct tls_audit *tls, const char *name)
 
 /* --- The MTA-STS policy --- */
 
+/* Microsoft derives MX hosts from its customers' domains, so a label may begin with "ab--". */
+static bool is_valid_host(const char *name)
+{
+	struct domain_name plain = domain_name_of(text_bytes(name));
+
+	for (char *pair = plain.text; (pair = strstr(pair, "--")) != NULL; pair++) {
+		if (pair != plain.text && pair[-1] != '.')
+			*pair = 'x';
+	}
+	return domain_check(plain.text, strlen(plain.text)) == RESULT_OK;
+}
+
 /* Returns false if there is no room. An invalid pattern matches no host, so it is skipped. */
 static bool add_pattern(struct tls_audit *tls, const char *pattern)
 {
 	const char *name = strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
 	struct tls_host *host;
 
-	if (strlen(pattern) > DOMAIN_LENGTH_MAX || domain_check(name, strlen(name)) != RESULT_OK)
+	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(name))
 		return true;
 	host = add_host(tls, pattern);
 	if (host != NULL)
@@ -106,22 +119,38 @@ void tls_audit_read_policy(struct tls_audit *tls, char *text)
 	tls->sts_mode = has_version && is_complete ? mode : STS_MODE_UNKNOWN;
 }
 
-/* Follows no redirects (RFC 8461 3.3). Before 8.4, curl limits only downloads of a known length. */
-static void fetch_policy(struct tls_audit *tls, const char *domain)
+/* Removes the status code that curl has appended to the response. Returns true if it is 200. */
+static bool take_status(struct process_result *result)
+{
+	if (result->output_length < HTTP_STATUS_LENGTH)
+		return false;
+	char *status = result->output + result->output_length - HTTP_STATUS_LENGTH;
+	bool is_ok = strcmp(status, "200") == 0;
+
+	*status = '\0';
+	return is_ok;
+}
+
+/* A redirect's own body is not a policy either. Before 8.4, curl limits only downloads of a known length. */
+void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch)
 {
 	char url[sizeof "https://mta-sts./.well-known/mta-sts.txt" + DOMAIN_LENGTH_MAX];
-	const char *const argv[] = {"curl", "-q", "-fsS", "--max-filesize", "65536", url, NULL};
+	const char *const argv[] = {fetch->curl, "-q", "-fsS", "--max-filesize", "65536", "--write-out",
+	        "%{http_code}", url, fetch->addresses != NULL ? "--resolve" : NULL, fetch->addresses, NULL};
 	const struct process_options options = {.argv = argv,
 	        .shares_group = true,
-	        .timeout_ms = POLICY_TIMEOUT_MS,
-	        .output_max = POLICY_SIZE_MAX};
+	        .timeout_ms = fetch->timeout_ms,
+	        .output_max = POLICY_SIZE_MAX + HTTP_STATUS_LENGTH};
 	struct process_result result;
 
 	snprintf(url, sizeof url, "https://mta-sts.%s/.well-known/mta-sts.txt", domain);
 	if (process_run(&options, &result)) {
+		bool is_ok = take_status(&result);
+
 		sanitize_text((struct bytes){(const uint8_t *)result.output, strcspn(result.output, "\r\n")},
 		        tls->sts_reason.text);
-		tls_audit_read_policy(tls, result.output);
+		if (is_ok)
+			tls_audit_read_policy(tls, result.output);
 	} else {
 		tls->sts_reason = text_reason(result.message);
 		tls->lacks_curl = result.outcome == PROCESS_NOT_STARTED;
@@ -392,7 +421,8 @@ void tls_audit_run(struct dns_client client, const char *helo_name, const struct
 			host->is_mx = true;
 	}
 	if (request->tls.sts_scope == STS_SCOPE_POLICY)
-		fetch_policy(&found->tls, request->zone);
+		tls_audit_fetch_policy(
+		        &found->tls, request->zone, &(struct policy_fetch){"curl", NULL, POLICY_TIMEOUT_MS});
 	for (unsigned i = 0; i < found->server_count; i++)
 		add_sts_mx_hosts(&audit, &found->servers[i]);
 	parallel_for(found->tls.host_count + relay_count, run_test, &audit);

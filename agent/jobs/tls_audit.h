@@ -13,3 +13,15 @@ void tls_audit_run(struct dns_client client, const char *helo_name, const struct
 
 /* Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. Overwrites `text`. */
 void tls_audit_read_policy(struct tls_audit *tls, char *text);
+
+struct policy_fetch {
+	const char *curl;      /* the program */
+	const char *addresses; /* for curl's --resolve, or NULL to let it look up the policy host */
+	unsigned timeout_ms;
+};
+
+/*
+ * Fetches the domain's policy and reads it into `tls`, or else sets `tls->sts_reason`. Accepts only status
+ * 200 and at most 64 KiB, and follows no redirects (RFC 8461 3.3).
+ */
+void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch);

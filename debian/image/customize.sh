@@ -9,7 +9,7 @@ set -eu
 # one that distributions do not assign.
 id=60900
 for name in meshd meshd-ingress meshd-milter meshd-web postfix postdrop nsd meshd-keys meshd-tinc \
-	meshd-bounce; do
+	meshd-bounce meshd-sts; do
 	id=$((id + 1))
 	echo "$name:*:$id:" >>/etc/group
 	echo "$name:*:$id:$id::/nonexistent:/usr/sbin/nologin" >>/etc/passwd
@@ -21,7 +21,7 @@ echo 'postfix postfix/main_mailer_type select No configuration' | debconf-set-se
 apt-get update
 DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends install "$1" runit \
 	systemd-standalone-sysusers postfix postfix-lmdb nsd nftables tinc wireguard-tools wireguard-go \
-	iptables iputils-ping lego bind9-dnsutils ca-certificates curl procps mawk mandoc less nano
+	iptables iputils-ping lego bind9-dnsutils procps mawk mandoc less nano
 apt-get clean
 rm -r "$1" /var/lib/apt/lists/*
 

@@ -90,6 +90,13 @@ const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const ch
 	return NULL;
 }
 
+bool sts_pattern_matches(const char *pattern, const char *name)
+{
+	if (pattern[0] == '*')
+		return strcmp(pattern + 1, name + strcspn(name, ".")) == 0;
+	return strcmp(pattern, name) == 0;
+}
+
 bool tlsa_set_has(const struct tlsa_set *set, const uint8_t pin[PIN_SIZE])
 {
 	return pins_contain(set->pins, set->count, pin);

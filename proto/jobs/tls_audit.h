@@ -105,5 +105,8 @@ struct tls_audit {
 /* Returns the host called `name`, or NULL. */
 const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const char *name);
 
+/* Returns true if a policy's "mx" line covers `name`. A wildcard stands for one label (RFC 8461 4.1). */
+bool sts_pattern_matches(const char *pattern, const char *name);
+
 extern const char *const sts_mode_keywords[STS_MODES];
 extern const struct schema tlsa_set_schema, tls_audit_request_schema, tls_audit_schema;

@@ -322,6 +322,13 @@ def test_postfix_keeps_a_tls_level_that_works(setup, before, after):
     assert f"'smtp_tls_security_level = {after}'" in output and "-X smtp_sasl_mechanism_filter" in output
 
 
+@pytest.mark.parametrize("parameter", ["smtp_tls_policy_maps", "smtp_tls_per_site"])
+def test_names_the_tls_policies_of_postfix_before_prompt(setup, parameter):
+    assert "Postfix has TLS policies" not in setup.run("--dry-run", "--server", "postfix")
+    setup.write(**{f"postconf.{parameter}": "hash:/etc/postfix/tls_policy"})
+    assert f"  {parameter} = hash:/etc/postfix/tls_policy\n" in setup.run("--dry-run", "--server", "postfix")
+
+
 def test_warns_once_about_lost_tls_features_before_prompt(setup):
     plan = setup.run("--dry-run", "--server", "mox")
     rest = setup.run("--server", "mox", MESHD_PLAN=plan)

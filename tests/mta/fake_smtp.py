@@ -64,6 +64,12 @@ class Message:
     helo: str
 
 
+def _context_for(certificate):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate.chain, certificate.key)
+    return context
+
+
 class _Session(socketserver.BaseRequestHandler):
     def handle(self):
         self.stream, self.is_encrypted = self.request.makefile("rb"), False
@@ -110,12 +116,16 @@ class _Session(socketserver.BaseRequestHandler):
             self._start_tls()
 
     def _start_tls(self):
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.server.certificate.chain, self.server.certificate.key)
+        context = _context_for(self.server.certificate)
+        context.sni_callback = self._choose_certificate
         if self.server.refuses_client_certificates:
             context.verify_mode = ssl.CERT_OPTIONAL  # asks for one, but trusts none
         self.request = context.wrap_socket(self.request, server_side=True)
         self.stream, self.is_encrypted = self.request.makefile("rb"), True
+
+    def _choose_certificate(self, connection, name, _):
+        if name in self.server.certificates_by_name:
+            connection.context = _context_for(self.server.certificates_by_name[name])
 
     def _on_mail(self, line):
         self.recipients = []
@@ -160,6 +170,7 @@ class Server(socketserver.ThreadingTCPServer):
     has_implicit_tls = False
     is_down_for_milter = False  # if set, accept only mail from the relay's queue
     refuses_client_certificates = False
+    certificates_by_name = {}  # for clients that send one of these names (SNI)
     request_queue_size = 64
     allow_reuse_address = daemon_threads = True
     allow_reuse_port = True  # the relay listens on the wildcard address

@@ -69,6 +69,11 @@ def test_the_documents_and_the_completions_are_installed(debian):
     assert "/usr/share/zsh/vendor-completions/_meshctl" in files
 
 
+def test_an_exit_gets_what_it_needs_for_mta_sts(debian):
+    assert {"ca-certificates", "curl"} <= set(debian.sh("dpkg-query -Wf '${Depends}' meshd").split(", "))
+    assert debian.sh("id -Gn meshd-sts") == "meshd-sts\n"
+
+
 def test_init_starts_the_unit(debian):
     debian.sh(
         "meshctl --net libre init --yes --name ana --vpn-address 10.66.0.11 --public-address 203.0.113.11 "

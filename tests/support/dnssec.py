@@ -24,6 +24,7 @@ class Signer:
     def __init__(self, registrar):
         self._registrar = registrar
         self._keys = {}  # zone: the base name of its key files
+        self.unsigned_zones = set()
 
     def _key(self, zone):
         if zone not in self._keys:
@@ -37,6 +38,9 @@ class Signer:
 
     def sign(self, zone, path, children):
         """Adds the children's DS records to a zone file and signs it in place."""
+        if zone in self.unsigned_zones:
+            return
+        children = [child for child in children if child not in self.unsigned_zones]
         self._registrar.write(path, self._registrar.read(path) + "".join(map(self.ds, children)))
         validity = ("-i", str(int(time.time()) - 60 * DAY), "-e", str(int(time.time()) + 60 * DAY))
         self._registrar.run("ldns-signzone", *validity, "-n", "-t", "0", "-f", path, path, self._key(zone))

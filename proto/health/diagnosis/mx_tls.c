@@ -84,18 +84,10 @@ struct first_relays mx_tls_first_relays(const struct context *ctx, const struct 
 	return first;
 }
 
-/* A wildcard stands for exactly one label (RFC 8461 4.1). */
-static bool matches(const char *pattern, const char *name)
-{
-	if (pattern[0] == '*')
-		return strcmp(pattern + 1, name + strcspn(name, ".")) == 0;
-	return strcmp(pattern, name) == 0;
-}
-
 bool mx_tls_policy_omits(const struct sts_policy *policy, const char *name)
 {
 	for (unsigned i = 0; i < policy->count; i++) {
-		if (matches(policy->patterns[i].text, name))
+		if (sts_pattern_matches(policy->patterns[i].text, name))
 			return policy->mode == STS_MODE_NONE;
 	}
 	return true;

@@ -38,13 +38,14 @@ rm -rf /etc/meshd /var/lib/meshd /var/lib/meshd-ingress /etc/tinc/* /etc/wiregua
 	/etc/systemd/system/*.d /etc/nsd/nsd.conf.d/*
 sed -i '/^meshd[-a-z]*:/d; s/\([:,]\)meshd\(,\|$\)/\1/' /etc/passwd /etc/group
 printf '%s\n' meshd:x:64321: meshd-ingress:x:64322:meshd meshd-milter:x:64323: meshd-keys:x:64324:meshd \
-	meshd-tinc:x:64325: meshd-bounce:x:64326: >>/etc/group
+	meshd-tinc:x:64325: meshd-bounce:x:64326: meshd-sts:x:64327: >>/etc/group
 cat >>/etc/passwd <<END
 meshd:x:64321:64321::/var/lib/meshd:/usr/sbin/nologin
 meshd-ingress:x:64322:64322::/var/lib/meshd-ingress:/usr/sbin/nologin
 meshd-milter:x:64323:64323::/:/usr/sbin/nologin
 meshd-tinc:x:64325:64325::/:/usr/sbin/nologin
 meshd-bounce:x:64326:64326::/:/usr/sbin/nologin
+meshd-sts:x:64327:64327::/:/usr/sbin/nologin
 END
 
 # Public CAs are unused here and slow to load in OpenSSL 3.0. Keep one, since an empty file is an error.

@@ -21,7 +21,7 @@ from tests.support.world import EXTERNAL_SENDER, NET
 from tests.tools.bench import core
 from tests.tools.bench.lab import MESHD, ROUND_TRIP_MS, Lab, in_parallel, seconds_until
 from tests.tools.bench.report import Figure, isolated, number
-from tests.tools.bench.usage import private_mib, wait_until_idle
+from tests.tools.bench.usage import cpu_seconds, private_mib, wait_until_idle
 
 RELAYS_OF = {"luz": ["ana"], "ivo": ["ana"], "eva": ["ana"], "paz": ["ana", "rosa", "sol", "teo"]}
 SAMPLES = 7  # messages per latency measurement
@@ -29,6 +29,7 @@ SLOW_CLIENTS, DEFERRED, QUEUED = 40, 5000, 3000
 STALLED, OUTAGE_SECONDS, RETURNING = 200, 120, 10
 IDLE_CONNECTIONS_MAX = 8  # from the ingress to the mail server
 CHANGES = 5
+OUTBOUND = 100  # messages per measurement
 INGRESS_PORT = 2525
 
 # --- Rows that need an idle CPU ---
@@ -162,6 +163,33 @@ def new_domain(lab):
     lab["paz"].sh("meshctl check >/dev/null 2>&1 &")
     seconds = lab.seconds_until_accepted(recipient, lab.relays)
     yield Figure("New domain accepted by four relays after `check`", seconds, "s", at_most=10, is_timed=True)
+
+
+def policy_lookup(lab):
+    """Sends mail through the exit's transport with and without the MTA-STS lookup."""
+    ana, count = lab["ana"], sized(lab, OUTBOUND)
+    template = "/usr/local/share/meshd/instance/main.cf"
+    original = ana.read(template)
+    options = f"-m {count} -f {EXTERNAL_SENDER} -t {EXTERNAL_SENDER} {ana.public}"
+
+    def cpu_ms(*parameters):
+        ana.write(template, original)
+        accept_all = "smtpd_relay_restrictions=check_client_access static:OK, reject", "smtpd_milters="
+        lab.tune_relay("ana", "default_transport=outbound", *accept_all, *parameters)
+        before, expected = cpu_seconds(lab.pid("ana", RELAY)), len(lab.mail.inbox()) + count
+        lab.external.sh(f"smtp-source {options}")
+        sandbox.wait_until("the messages arrive", lambda: len(lab.mail.inbox()) >= expected, interval=0.5)
+        return (cpu_seconds(lab.pid("ana", RELAY)) - before) * 1000 / count
+
+    try:
+        rounds = [(cpu_ms(), cpu_ms("meshd_sts_policy=")) for _ in range(3)]
+    finally:
+        ana.write(template, original)
+        ana.sh("meshctl relay-config")
+    with_lookup, without = map(statistics.median, zip(*rounds))
+    name = "CPU time that an exit's MTA-STS lookup adds to a message for a domain without a policy"
+    note = f"{number(with_lookup)} ms vs. {number(without)} ms"
+    yield Figure(name, with_lookup - without, "ms", at_most=10, note=note)
 
 
 def table_change(lab):
@@ -326,6 +354,7 @@ ROWS = {
     "deferred": Row(deferred_junk, "luz"),
     "tables": Row(table_change, ""),
     "ingress": Row(ingress_memory, "paz"),
+    "policy": Row(policy_lookup, ""),
     "domain": Row(new_domain, "paz"),
     "drain": Row(drain, "luz eva", fill_queues),
     "return": Row(home_returns, "ivo", begin_outage),

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Postfix asks for one TLS policy per domain, and compares it with the certificate rather than with the MX
+ * host's name. Its ".example.com" also matches any number of labels. We therefore compare the MX hosts with
+ * the patterns ourselves, and give Postfix the names of those that match.
+ */
+#include "proto/outbound/sts.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/util/buffer.h"
+
+#define LOWER_CASE_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
+
+enum {
+	RETRY_S = 5 * 60,          /* RFC 8461 3.3 */
+	REFRESH_MAX_S = 24 * 3600, /* RFC 8461 3.3 */
+};
+
+bool sts_name_is_safe(const char *name)
+{
+	size_t length = strspn(name, LOWER_CASE_AND_DIGITS "-_.");
+
+	/* The dot rules out Postfix's keywords, such as "hostname". */
+	return name[length] == '\0' && length <= DOMAIN_LENGTH_MAX && name[0] != '.' &&
+	       strchr(name, '.') != NULL;
+}
+
+/* Removes the first field from `*text` and returns it without the spaces around it. */
+static const char *take_field(char **text)
+{
+	char *field = *text + strspn(*text, " "), *end = field + strcspn(field, ";");
+
+	*text = *end == ';' ? end + 1 : end;
+	while (end > field && end[-1] == ' ')
+		end--;
+	*end = '\0';
+	return field;
+}
+
+bool sts_read_record(char *text, char id[STS_ID_MAX + 1])
+{
+	if (strcmp(take_field(&text), "v=STSv1") != 0)
+		return false;
+	id[0] = '\0';
+	while (*text != '\0') {
+		const char *field = take_field(&text);
+
+		if (strncmp(field, "id=", strlen("id=")) != 0)
+			continue;
+		const char *value = field + strlen("id=");
+		size_t length = strspn(value, LOWER_CASE_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+
+		if (value[length] == '\0' && length <= STS_ID_MAX)
+			memcpy(id, value, length + 1);
+		break;
+	}
+	return true;
+}
+
+bool sts_needs_fetch(const struct sts_entry *entry, const char *id, int64_t now_s)
+{
+	return id[0] != '\0' && (strcmp(id, entry->id) != 0 || now_s >= entry->next_fetch_s);
+}
+
+void sts_note_fetch(struct sts_entry *entry, const char *id, const struct tls_audit *fetched, int64_t now_s)
+{
+	bool is_enforcing = fetched->sts_mode == STS_MODE_ENFORCE;
+	int64_t half_life_s = fetched->max_age_s / 2;
+
+	snprintf(entry->id, sizeof entry->id, "%s", id);
+	entry->next_fetch_s = now_s + RETRY_S;
+	if (fetched->sts_mode == STS_MODE_UNKNOWN || (is_enforcing && fetched->host_count == 0))
+		return;
+	/* Refresh early, so that an attacker cannot simply block the one fetch at expiry. */
+	if (fetched->max_age_s > 0)
+		entry->next_fetch_s = now_s + (half_life_s < REFRESH_MAX_S ? half_life_s : REFRESH_MAX_S);
+	entry->expires_s = now_s + fetched->max_age_s;
+	entry->pattern_count = is_enforcing ? fetched->host_count : 0;
+	for (unsigned i = 0; i < entry->pattern_count; i++)
+		entry->patterns[i] = domain_name_of(text_bytes(fetched->hosts[i].name));
+}
+
+bool sts_is_enforced(const struct sts_entry *entry, int64_t now_s)
+{
+	return entry->pattern_count > 0 && now_s < entry->expires_s;
+}
+
+static bool is_listed(const struct sts_entry *entry, const char *host)
+{
+	for (unsigned i = 0; i < entry->pattern_count; i++) {
+		if (sts_pattern_matches(entry->patterns[i].text, host))
+			return sts_name_is_safe(host);
+	}
+	return false;
+}
+
+/*
+ * A policy must never vouch for a host that fails DANE (RFC 8461 2), and "dane" would send clear text to a
+ * host without TLSA records. If a domain has both kinds of host, we use the kind that it prefers.
+ */
+static bool prefers_dane(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count)
+{
+	unsigned best_dane = UINT_MAX, best_listed = UINT_MAX;
+
+	for (unsigned i = 0; i < count; i++) {
+		if (hosts[i].has_dane && hosts[i].preference < best_dane)
+			best_dane = hosts[i].preference;
+		if (is_listed(entry, hosts[i].name.text) && hosts[i].preference < best_listed)
+			best_listed = hosts[i].preference;
+	}
+	return best_dane != UINT_MAX && best_dane <= best_listed;
+}
+
+char *sts_postfix_policy(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count)
+{
+	struct buffer text = {.max = SIZE_MAX};
+
+	if (prefers_dane(entry, hosts, count)) {
+		buffer_append_texts(&text, "dane-only");
+		return buffer_take_text(&text);
+	}
+	/* No CA certifies the first name. It keeps the list from being empty if no MX host is listed. */
+	buffer_append_texts(&text, "secure servername=hostname match=unlisted.invalid");
+	for (unsigned i = 0; i < count; i++) {
+		if (!hosts[i].has_dane && is_listed(entry, hosts[i].name.text))
+			buffer_append_texts(&text, ":", hosts[i].name.text);
+	}
+	for (unsigned i = 0; count == 0 && i < entry->pattern_count; i++) {
+		const char *pattern = entry->patterns[i].text;
+
+		buffer_append_texts(&text, ":", pattern[0] == '*' ? pattern + 1 : pattern);
+	}
+	return buffer_take_text(&text);
+}

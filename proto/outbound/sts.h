@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * MTA-STS (RFC 8461) at an exit: when to fetch a recipient's policy, and what it requires of Postfix (SPEC
+ * 8.15). agent/sts/ does the I/O. Pure.
+ */
+#pragma once
+
+#include "proto/jobs/tls_audit.h"
+
+enum { STS_ID_MAX = 32 }; /* RFC 8461 3.1 */
+
+/* What an exit remembers about one domain. All zero means nothing. Times are Unix times. */
+struct sts_entry {
+	char id[STS_ID_MAX + 1]; /* of the last fetch, even if that failed */
+	int64_t next_fetch_s;    /* when to fetch the same id again */
+	int64_t expires_s;
+	struct domain_name patterns[TLS_HOSTS_MAX]; /* the "mx" lines, if the mode is "enforce" */
+	unsigned pattern_count;
+};
+
+/* One of the domain's MX hosts. */
+struct sts_mx {
+	struct domain_name name;
+	unsigned preference;
+	bool has_dane; /* the MX records are signed, and so are usable TLSA records for this host */
+};
+
+/*
+ * Returns true if `name` is safe in a URL, a file name and Postfix's policy syntax. Unlike domain_check(),
+ * this allows "_" and "ab--", since Postfix delivers to such names.
+ */
+bool sts_name_is_safe(const char *name);
+
+/*
+ * Returns true if a TXT record announces a policy. Sets `id` in that case, to "" if the record has no valid
+ * id. Overwrites `text`.
+ */
+bool sts_read_record(char *text, char id[STS_ID_MAX + 1]);
+
+/* Returns true if the policy that the domain announces with `id` should be fetched now. */
+bool sts_needs_fetch(const struct sts_entry *entry, const char *id, int64_t now_s);
+
+/* Records the result of a fetch. Unless `fetched` is a valid policy, the previous one stays in force. */
+void sts_note_fetch(struct sts_entry *entry, const char *id, const struct tls_audit *fetched, int64_t now_s);
+
+/* Returns true if `entry` has an unexpired policy in "enforce" mode. */
+bool sts_is_enforced(const struct sts_entry *entry, int64_t now_s);
+
+/*
+ * Returns the value for smtp_tls_policy_maps under an enforced policy. `count` is 0 if the MX hosts could not
+ * be looked up. The caller frees the result.
+ */
+char *sts_postfix_policy(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count);

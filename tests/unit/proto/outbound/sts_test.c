@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * When an exit fetches an MTA-STS policy, and what it then tells Postfix.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/outbound/sts.h"
+
+#define SECURE "secure servername=hostname match=unlisted.invalid"
+
+enum { NOW_S = 1800000000, DAY_S = 86400, WEEK_S = 7 * DAY_S };
+
+static const struct tls_audit failure = {.sts_mode = STS_MODE_UNKNOWN};
+
+static void fetch(struct sts_entry *entry, const char *id, enum sts_mode mode, uint32_t max_age_s)
+{
+	struct tls_host hosts[] = {{.name = "mx.far.test"}, {.name = "*.in.far.test"}};
+	const struct tls_audit fetched = {
+	        .sts_mode = mode, .hosts = hosts, .host_count = 2, .max_age_s = max_age_s};
+
+	sts_note_fetch(entry, id, &fetched, NOW_S);
+}
+
+static void assert_policy(const char *expected, const struct sts_mx *hosts, unsigned count)
+{
+	struct sts_entry entry = {.id = ""};
+
+	fetch(&entry, "1", STS_MODE_ENFORCE, WEEK_S);
+	char *policy = sts_postfix_policy(&entry, hosts, count);
+
+	assert_string_equal(policy, expected);
+	free(policy);
+}
+
+static void reads_the_id_from_a_record(void **state)
+{
+	static const struct {
+		const char *text, *id; /* NULL: not an MTA-STS record */
+	} cases[] = {
+	        {"v=STSv1; id=20190429T010101;", "20190429T010101"},
+	        {"v=STSv1;id=1", "1"},
+	        {"v=STSv1 ; other=x ;  id=2 ; id=3", "2"},
+	        {"v=STSv1; id=12345678901234567890123456789012", "12345678901234567890123456789012"},
+	        {"v=STSv1; id=123456789012345678901234567890123", ""},
+	        {"v=STSv1; id=a/b", ""},
+	        {"v=STSv1;;", ""},
+	        {"v=STSv10; id=1", NULL},
+	        {"v=spf1 -all", NULL},
+	        {"", NULL},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		char text[100], id[STS_ID_MAX + 1] = "unchanged";
+
+		snprintf(text, sizeof text, "%s", cases[i].text);
+		assert_int_equal(sts_read_record(text, id), cases[i].id != NULL);
+		assert_string_equal(id, cases[i].id != NULL ? cases[i].id : "unchanged");
+	}
+}
+
+static void refreshes_a_policy_before_it_expires(void **state)
+{
+	struct sts_entry entry = {.id = ""};
+
+	(void)state;
+	assert_false(sts_needs_fetch(&entry, "", NOW_S));
+	fetch(&entry, "1", STS_MODE_ENFORCE, WEEK_S);
+	assert_false(sts_needs_fetch(&entry, "1", NOW_S + DAY_S - 1));
+	assert_true(sts_needs_fetch(&entry, "1", NOW_S + DAY_S));
+	fetch(&entry, "1", STS_MODE_ENFORCE, 100);
+	assert_false(sts_needs_fetch(&entry, "1", NOW_S + 49));
+	assert_true(sts_needs_fetch(&entry, "1", NOW_S + 50));
+	fetch(&entry, "1", STS_MODE_ENFORCE, 0);
+	assert_false(sts_is_enforced(&entry, NOW_S) || sts_needs_fetch(&entry, "1", NOW_S));
+}
+
+/* SPEC 8.15 */
+static void a_failed_fetch_keeps_the_policy_and_delays_only_the_same_id(void **state)
+{
+	struct sts_entry entry = {.id = ""};
+
+	(void)state;
+	fetch(&entry, "1", STS_MODE_ENFORCE, WEEK_S);
+	sts_note_fetch(&entry, "2", &failure, NOW_S);
+	assert_true(sts_is_enforced(&entry, NOW_S + WEEK_S - 1));
+	assert_false(sts_is_enforced(&entry, NOW_S + WEEK_S));
+	assert_false(sts_needs_fetch(&entry, "2", NOW_S + 299));
+	assert_true(sts_needs_fetch(&entry, "2", NOW_S + 300));
+	assert_true(sts_needs_fetch(&entry, "3", NOW_S));
+	fetch(&entry, "3", STS_MODE_TESTING, WEEK_S);
+	assert_false(sts_is_enforced(&entry, NOW_S));
+}
+
+static void passes_only_listed_and_safe_names_to_postfix(void **state)
+{
+	const struct sts_mx hosts[] = {{.name = {"mx.far.test"}}, {.name = {"a.in.far.test"}},
+	        {.name = {"a.b.in.far.test"}}, {.name = {"in.far.test"}},
+	        {.name = {"x:hostname:y.in.far.test"}}};
+
+	(void)state;
+	assert_policy(SECURE ":mx.far.test:a.in.far.test", hosts, ARRAY_COUNT(hosts));
+	assert_policy(SECURE, hosts + 2, 3);
+	assert_policy(SECURE ":mx.far.test:.in.far.test", NULL, 0);
+	assert_false(sts_name_is_safe("../far.test") || sts_name_is_safe("hostname") || sts_name_is_safe(""));
+}
+
+static void uses_dane_unless_a_listed_host_without_it_comes_first(void **state)
+{
+	struct sts_mx hosts[] = {{{"mx.far.test"}, 10, false}, {{"a.in.far.test"}, 10, true}};
+
+	(void)state;
+	assert_policy("dane-only", hosts, 2);
+	hosts[1].preference = 20;
+	assert_policy(SECURE ":mx.far.test", hosts, 2);
+	hosts[0].name = (struct domain_name){"unlisted.far.test"};
+	assert_policy("dane-only", hosts, 2);
+}
+
+UNIT_MAIN(T(reads_the_id_from_a_record), T(refreshes_a_policy_before_it_expires),
+        T(a_failed_fetch_keeps_the_policy_and_delays_only_the_same_id),
+        T(passes_only_listed_and_safe_names_to_postfix),
+        T(uses_dane_unless_a_listed_host_without_it_comes_first))
