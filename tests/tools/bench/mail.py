@@ -175,7 +175,8 @@ def policy_lookup(lab):
     def cpu_ms(*parameters):
         ana.write(template, original)
         accept_all = "smtpd_relay_restrictions=check_client_access static:OK, reject", "smtpd_milters="
-        lab.tune_relay("ana", "default_transport=outbound", *accept_all, *parameters)
+        no_reuse = "smtp_connection_cache_on_demand=no"  # a reused connection needs no lookup
+        lab.tune_relay("ana", "default_transport=outbound", no_reuse, *accept_all, *parameters)
         before, expected = cpu_seconds(lab.pid("ana", RELAY)), len(lab.mail.inbox()) + count
         lab.external.sh(f"smtp-source {options}")
         sandbox.wait_until("the messages arrive", lambda: len(lab.mail.inbox()) >= expected, interval=0.5)
