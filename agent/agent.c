@@ -5,6 +5,7 @@
 #include "agent/log.h"
 #include "agent/net/tls.h"
 #include "proto/context.h"
+#include "store/config/config_limits.h"
 #include "store/config/vpn_config.h"
 #include "store/os/file.h"
 
@@ -93,6 +94,7 @@ bool agent_reload(struct agent *agent)
 	        config_load_effective(paths, CONFIG_FOR_MESHD, &config, &agent->config_error);
 	bool is_valid = source == CONFIG_FROM_FILES;
 
+	agent->host.is_over_limit = is_valid && config_exceeds_limit(&config, NULL, &agent->config_error);
 	has_changed |= agent->config_error.code != last_error;
 	agent->config_stamp = stamp;
 	agent->unreadable_key_file = NULL;

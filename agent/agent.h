@@ -29,7 +29,7 @@ struct agent {
 
 	struct config config;             /* the last valid configuration */
 	bool has_config;                  /* false only during startup */
-	struct config_error config_error; /* the last reload's error, or CONFIG_OK */
+	struct config_error config_error; /* the last reload's error or exceeded limit, or CONFIG_OK */
 	uint64_t config_stamp;            /* config_stamp() when the files were last read */
 	const char
 	        *unreadable_key_file; /* the name of a TLS key file that exists but failed to load, or NULL */

@@ -16,6 +16,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/codec/lines.h"
+#include "store/config/config_limits.h"
 #include "store/os/file.h"
 
 static const char lock_name[] = ".edit.lock";
@@ -255,15 +256,28 @@ static enum exit_status fail_invalid_result(const struct edit *edit, const struc
 	        config_error_reason(error).text);
 }
 
+/* Returns true if `config` is further over a limit than the saved files. Repairing those is always allowed.
+ */
+static bool adds_excess(const struct paths *paths, const struct config *config, struct config_error *error)
+{
+	struct config saved;
+	bool has_grown = config_load(paths->etc, &saved, error) == RESULT_OK &&
+	                 config_exceeds_limit(config, &saved, error);
+
+	config_fini(&saved);
+	return has_grown;
+}
+
 enum exit_status edit_save(struct edit *edit)
 {
 	const struct paths *paths = &edit->cli->paths;
 	struct config config;
 	struct config_error error;
-	enum result result = config_parse((const char *const *)edit->texts, &config, &error);
+	bool is_valid = config_parse((const char *const *)edit->texts, &config, &error) == RESULT_OK &&
+	                !adds_excess(paths, &config, &error);
 
 	config_fini(&config);
-	if (result != RESULT_OK)
+	if (!is_valid)
 		return fail_invalid_result(edit, &error);
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		if (edit->is_changed[file] && !save_file(edit, file))

@@ -152,10 +152,15 @@ static const struct description {
         [CONFIG_UNKNOWN_FRIEND] = {"unknown_friend", N_("%s is not in the friends file"), NULL},
         [CONFIG_FRIEND_IS_BLOCKED] = {"friend_is_blocked", N_("%s is also in the friends file"), DELETE_ONE},
         [CONFIG_TOO_MANY_FRIENDS] = {"too_many_friends", N_("a server can have at most %s%s friends"),
-                N_("Delete this line and any that follow it.")},
+                N_("For each friend that you can do without, run:\n"
+                   "  meshctl friend remove NAME")},
         [CONFIG_TOO_MANY_DOMAINS] = {"too_many_domains",
                 N_("the names of a server's domains can total at most %s%s KiB"),
-                N_("Delete this line and any that follow it.")},
+                N_("For each domain that you can do without, run:\n"
+                   "  meshctl domain remove DOMAIN")},
+        [CONFIG_TOO_MANY_EXITS] = {"too_many_exits", N_("a relay can have at most %s%s exits"),
+                N_("To stop using an exit, run:\n"
+                   "  meshctl config unset exit NAME")},
 
         [CONFIG_NO_NAME] = {"no_name", N_("the \"name\" setting is missing"),
                 N_("Add a line such as: name luz")},
@@ -215,7 +220,7 @@ static const char *second_argument(const struct config_error *error, char *numbe
 		return key_error_text((enum key_error)error->detail);
 	if (error->code == CONFIG_TOO_MANY_VALUES || error->code == CONFIG_BAD_LIMIT ||
 	        error->code == CONFIG_HOME_IS_RELAY || error->code == CONFIG_TOO_MANY_FRIENDS ||
-	        error->code == CONFIG_TOO_MANY_DOMAINS) {
+	        error->code == CONFIG_TOO_MANY_DOMAINS || error->code == CONFIG_TOO_MANY_EXITS) {
 		snprintf(number, size, "%d", error->detail);
 		return number;
 	}

@@ -68,6 +68,7 @@ enum config_error_code {
 	CONFIG_FRIEND_IS_BLOCKED, /* subject: the friend's name */
 	CONFIG_TOO_MANY_FRIENDS,  /* detail: the maximum */
 	CONFIG_TOO_MANY_DOMAINS,  /* detail: the maximum, in KiB */
+	CONFIG_TOO_MANY_EXITS,    /* detail: the maximum on a relay */
 
 	CONFIG_NO_NAME,
 	CONFIG_NO_VPN_ADDRESS,

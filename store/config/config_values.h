@@ -28,7 +28,6 @@ struct parser {
 	uint32_t seen_settings; /* one bit for each entry of known_settings[] */
 	struct named_quota *quotas;
 	unsigned quota_count;
-	size_t domain_bytes; /* what the local domains so far take in a card */
 };
 
 /* Returns true if the strings are equal. */

@@ -2,6 +2,7 @@
 """Logging, startup and shutdown of a single meshd without peers."""
 
 import itertools
+import json
 import os
 import re
 import shutil
@@ -181,3 +182,22 @@ def test_exits_with_status_2_without_valid_config(meshd, build):
     sandbox.write(f"{ETC}/meshd.conf", "nonsense 1\n")
     sandbox.run("rm", "-rf", f"{VAR}/last-valid")
     assert sandbox.run(*command(build), check=False).returncode == 2  # RestartPreventExitStatus
+
+
+def test_starts_and_warns_with_more_domains_than_fit_in_a_card(meshd, build):
+    def status():
+        output = sandbox.run(build.meshctl, *command(build)[1:], "--json", "status", check=False).stdout
+        return json.loads(output)
+
+    def warnings():
+        return [(each["code"], each.get("detail")) for each in status().get("warnings", [])]
+
+    replace_settings(SETTINGS)
+    sandbox.write(f"{ETC}/domains", "".join(f"{n:060}.{'a' * 60}.{'b' * 60}.test\n" for n in range(700)))
+    with subprocess.Popen(command(build), stderr=subprocess.DEVNULL) as again:
+        try:
+            sandbox.wait_until("meshd warns", lambda: ("config_invalid", "over_limit") in warnings())
+            assert len(status()["domains"]) == 700
+            assert status()["config_error"]["code"] == "too_many_domains"
+        finally:
+            again.terminate()

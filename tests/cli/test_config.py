@@ -154,3 +154,14 @@ def test_scripts_get_meshd_conf_with_line_feeds(server, line_end):
         conf.write_bytes((clean + b"exit ana\n").replace(b"\n", line_end))
         assert "exit ana\n" in server.run(*command)[1]
         assert conf.read_bytes() == clean + b"exit ana\n"
+
+
+def test_a_relay_has_room_for_one_exit_fewer(server):
+    server.ok("config", "set", "public_address", "203.0.113.21")
+    for number in range(8):
+        server.ok("config", "add", "exit", f"f{number}")
+    server.refuses("config", "add", "exit", "f8")
+    assert "at most 7 exits" in server.refuses("config", "set", "relay", "yes")
+    server.ok("config", "unset", "exit", "f7")
+    server.ok("config", "set", "relay", "yes")
+    assert "at most 7 exits" in server.refuses("config", "add", "exit", "f7")

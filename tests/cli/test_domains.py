@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+from tests.cli.server import Server
+
 
 def test_normalizes_deduplicates_and_removes_domains(server):
     server.ok("domain", "add", "Luz.Example.", "tienda.example")
@@ -113,6 +115,24 @@ def test_refuses_more_domains_than_fit_in_a_card(server):
     server.ok("domain", "add", *domains, domains[0])
     assert server.read("domains").split() == domains
     assert "at most 127 KiB" in server.refuses("domain", "add", "luz.example")
+
+
+def test_server_that_already_has_too_many_domains_stays_usable(server, build, tmp_path):
+    domains = [f"{number:023}.example" for number in range(127 * 1024 // 32 + 2)]
+    server.append("domains", "\n".join(domains))
+    server.ok("config", "set", "log_level", "debug")
+    assert "at most 127 KiB" in server.refuses("domain", "add", "luz.example")
+    server.ok("domain", "remove", domains[0])
+    server.ok("backup", tmp_path / "backup")
+    (tmp_path / "new").mkdir()
+    restored = Server(build, tmp_path / "new")
+    restored.ok("restore", "--yes", tmp_path / "backup")
+    assert restored.read("domains").split() == domains[1:]
+
+
+def test_repeated_domains_do_not_count_toward_the_limit(server):
+    server.append("domains", "luz.example\n" * 11000)
+    server.ok("domain", "add", "tienda.example")
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])

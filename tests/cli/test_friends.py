@@ -319,3 +319,9 @@ def test_refuses_more_friends_than_fit_in_a_card(server, key_line_of):
     assert "at most 256 friends" in server.refuses("friend", "add", key_line_of("eva", "10.66.0.12"))
     server.ok("friend", "remove", "ana")
     server.ok("friend", "add", key_line_of("eva", "10.66.0.12"))
+
+    # Files that are already over the limit stay usable.
+    server.append("friends", entry(256) + entry(257))
+    server.ok("friend", "allow", "f257")
+    server.ok("friend", "remove", "f1")
+    assert "at most 256 friends" in server.refuses("friend", "add", key_line_of("paz", "10.66.0.13"))
