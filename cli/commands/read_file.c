@@ -118,6 +118,11 @@ enum exit_status command_read_file(struct cli *cli)
 
 	if (text == NULL)
 		return fail_file(cli->argv[0]);
+	if (lines_are_utf16(text_bytes(text))) {
+		free(text);
+		return fail_as(ERROR_INVALID_VALUE, _("Save the file as UTF-8."),
+		        _("%s is encoded in UTF-16"), cli->argv[0]);
+	}
 	struct lines lines = lines_of(text_bytes(text));
 	struct bytes line;
 

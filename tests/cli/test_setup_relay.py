@@ -191,6 +191,15 @@ def test_certificate_may_have_byte_order_marks_and_any_line_end(shell, tmp_path,
     assert shell("is_certificate both && certificate_pair both") == "".join(parts)
 
 
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("name", ["key", "crt"])
+def test_names_utf16_as_the_cause_of_an_unusable_certificate(shell, tmp_path, name, encoding):
+    shell("openssl req -x509 -newkey ed25519 -noenc -subj /CN=x -keyout key -out crt")
+    (tmp_path / name).write_text((tmp_path / name).read_text(), encoding=encoding)
+    output = shell('is_certificate "key crt" || certificate_problem "key crt"')
+    assert f"{name} is encoded in UTF-16" in output and output.count("UTF-16") == 1
+
+
 @pytest.mark.parametrize(
     "claimed, has_mx, suggested",
     [
