@@ -2,11 +2,9 @@
 #include "agent/ingress/records.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "proto/ingress/backlog.h"
 #include "proto/ingress/canary_token.h"
@@ -17,7 +15,7 @@
 enum {
 	HOUR_S = 3600,
 	DAY_S = 86400,
-	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* rotate after about 100,000 lines */
+	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* rotate after about 70,000 lines */
 	/* Listing blocks the ingress, so pause a second for this many messages, which take 0.1 s to list. */
 	LISTED_PER_PAUSE_S = 5000,
 };
@@ -195,32 +193,19 @@ static struct relay_count *get_count(
 	return count;
 }
 
-static void append_line(const struct paths *paths, const char *line)
+/* Appends `record` to messages.log. Other processes append too, but only this one rotates the file. */
+static void append_record(const struct paths *paths, const struct message_record *record)
 {
-	struct path path = path_join(paths->ingress, MESSAGE_LOG_FILE);
-	int fd = open(path.text, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return;
-	dprintf(fd, "%s", line);
-	if (lseek(fd, 0, SEEK_END) > MESSAGE_LOG_MAX)
-		rename(path.text, path_join(paths->ingress, MESSAGE_LOG_OLD_FILE).text);
-	close(fd);
-}
-
-/* Appends `record` to messages.log. Returns the line, which the caller frees. */
-static char *append_record(const struct paths *paths, const struct message_record *record)
-{
-	char *line = record_to_json(&message_record_schema, record);
-
-	append_line(paths, line);
-	return line;
+	if (message_log_append(paths, record) > MESSAGE_LOG_MAX)
+		rename(path_join(paths->ingress, MESSAGE_LOG_FILE).text,
+		        path_join(paths->ingress, MESSAGE_LOG_OLD_FILE).text);
 }
 
 void records_log(struct ingress *ingress, const struct message_record *record)
 {
-	char *line = append_record(&ingress->paths, record);
+	char *line = record_to_json(&message_verdict_schema, record);
 
+	append_record(&ingress->paths, record);
 	fprintf(stderr, "message %s %s", record->outcome, line);
 	free(line);
 }
@@ -255,5 +240,5 @@ void records_canary(struct ingress *ingress, struct message_record *record, cons
 		return; /* log once per relay per hour to limit disk writes */
 	count->canary_hours |= hour;
 	snprintf(record->outcome, sizeof record->outcome, "canary");
-	free(append_record(&ingress->paths, record));
+	append_record(&ingress->paths, record);
 }

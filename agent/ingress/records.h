@@ -21,7 +21,7 @@ bool records_request_room(struct ingress *ingress, uint64_t spooled_bytes);
 bool records_quarantine(
         struct ingress *ingress, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
-/* Logs the verdict for one recipient to messages.log and stderr. */
+/* Logs the verdict for one recipient to messages.log and, without the headers, to stderr. */
 void records_log(struct ingress *ingress, const struct message_record *record);
 
 /*

@@ -12,7 +12,7 @@
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/types/idn.h"
 #include "store/ipc/helo_name.h"
-#include "store/state/quarantine.h"
+#include "store/state/message_log.h"
 
 enum { BASE64_LINE_BYTES = 57, BASE64_LINE_SIZE = 76 + 1 }; /* RFC 2045 6.8 */
 
@@ -209,7 +209,9 @@ bool release_message(struct ingress *ingress, const char *id, char *const *recip
 		bool is_released = is_selected && release_to(ingress, &envelope.records[i]);
 
 		has_failed |= is_selected && !is_released;
-		if (!is_released)
+		if (is_released)
+			message_log_removal(&ingress->paths, &envelope.records[i], MESSAGE_RELEASED);
+		else
 			envelope.records[envelope.count++] = envelope.records[i];
 	}
 	if (envelope.count == 0)

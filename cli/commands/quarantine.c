@@ -22,6 +22,7 @@
 #include "proto/util/buffer.h"
 #include "store/os/file.h"
 #include "store/os/process.h"
+#include "store/state/message_log.h"
 
 enum { PIECE_SIZE = 4096 };
 
@@ -103,7 +104,7 @@ static void append_entry(void *context, struct quarantine_envelope envelope, boo
 
 	if (!quarantine_filter_selects(listing->filter, envelope))
 		return;
-	json_t *entry = record_to_json_value(&message_record_schema, record);
+	json_t *entry = record_to_json_value(&message_verdict_schema, record);
 	json_t *recipients = json_array();
 
 	for (unsigned i = 0; i < envelope.count; i++)
@@ -295,20 +296,27 @@ static enum exit_status release_each(
 /* --- delete --- */
 
 /* Deletes the copies of a message that `filter` selects, and keeps it for the other recipients. */
-static bool delete_copies(const struct cli *cli, const struct quarantine_filter *filter, const char *id)
+static bool delete_copies(
+        const struct cli *cli, const struct quarantine_filter *filter, const struct selected_message *message)
 {
-	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
-	struct quarantine_envelope kept = {.records = envelope.records};
+	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, message->id);
+	struct quarantine_envelope kept = {.count = 0};
 	bool is_deleted = false;
 
 	for (unsigned i = 0; i < envelope.count; i++) {
 		if (!quarantine_filter_matches(filter, &envelope.records[i]))
-			kept.records[kept.count++] = envelope.records[i];
+			*(struct message_record *)array_add(
+			        &kept.records, &kept.count, sizeof *kept.records) = envelope.records[i];
 	}
 	if (kept.count > 0)
 		is_deleted = quarantine_write_envelope(&cli->paths, kept);
-	else if (envelope.count > 0)
-		is_deleted = quarantine_delete(&cli->paths, id);
+	else if (envelope.count > 0 || !message->has_other_recipients)
+		is_deleted = quarantine_delete(&cli->paths, message->id);
+	for (unsigned i = 0; i < envelope.count && is_deleted; i++) {
+		if (quarantine_filter_matches(filter, &envelope.records[i]))
+			message_log_removal(&cli->paths, &envelope.records[i], MESSAGE_DELETED);
+	}
+	free(kept.records);
 	free(envelope.records);
 	return is_deleted;
 }
@@ -331,10 +339,8 @@ static enum exit_status delete_each(
 		return EXIT_FAILED;
 	for (unsigned i = 0; i < selection.count; i++) {
 		const struct selected_message *message = &selection.messages[i];
-		bool is_deleted = message->has_other_recipients ? delete_copies(cli, filter, message->id)
-		                                                : quarantine_delete(&cli->paths, message->id);
 
-		if (!is_deleted)
+		if (!delete_copies(cli, filter, message))
 			return fail_file(cli->paths.ingress);
 		if (!filter->is_given)
 			print(_("Deleted %s.\n"), message->id);

@@ -48,6 +48,10 @@ static bool parse_time(const char *text, const char *format, time_t day, time_t 
 
 bool since_parse(const char *text, time_t now, time_t *out)
 {
+	if (strcmp(text, "today") == 0)
+		return parse_time("", "", now, out);
+	if (strcmp(text, "yesterday") == 0)
+		return parse_time("", "", now, out) && parse_time("", "", *out - 1, out);
 	if (parse_time(text, "%H:%M", now, out))
 		return *out <= now || parse_time(text, "%H:%M", now - 86400, out);
 	return parse_age(text, now, out) || parse_time(text, "%Y-%m-%d", now, out) ||

@@ -100,6 +100,17 @@ struct bytes dsn_find_report(struct bytes message)
 	return report;
 }
 
+struct bytes dsn_queue_id(struct bytes report)
+{
+	while (report.length > 0) {
+		struct bytes field = take_field(&report);
+
+		if (command_skip(&field, "X-Postfix-Queue-ID: "))
+			return field;
+	}
+	return text_bytes("");
+}
+
 bool dsn_next_failure(struct bytes *report, struct dsn_failure *failure)
 {
 	while (report->length > 0) {

@@ -19,6 +19,9 @@ struct dsn_failure {
 /* Returns the delivery-status part of `message`, whose lines end in LF. It is empty if there is none. */
 struct bytes dsn_find_report(struct bytes message);
 
+/* Returns the ID that the failed message had in the exit's queue, or nothing. It is not sanitized. */
+struct bytes dsn_queue_id(struct bytes report);
+
 /*
  * Reads the next failed recipient and advances `*report`. Returns false at the end. Skips recipients without
  * a Diagnostic-Code, which a relay omits when it bounces inbound mail (SPEC 8.11).

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Reads the ingress message log, which has one JSON struct message_record per line. The ingress user owns the
+ * The ingress message log, which has one JSON struct message_record per line. The ingress user owns the
  * files, so root must drop to that user first. Blocking.
  */
 #pragma once
@@ -10,7 +10,10 @@
 #define MESSAGE_LOG_FILE "messages.log" /* in paths.ingress */
 #define MESSAGE_LOG_OLD_FILE "messages.log.1"
 
-#define MESSAGE_EXPIRED "expired" /* outcome: deleted from the quarantine after the retention period */
+/* Outcomes for a copy that has left the quarantine. */
+#define MESSAGE_RELEASED "released"
+#define MESSAGE_DELETED "deleted"
+#define MESSAGE_EXPIRED "expired" /* deleted after the retention period */
 
 /*
  * Outcomes for outbound mail. In these records, `relay` is the exit that replied ("" if none), `client` is
@@ -28,3 +31,9 @@
  */
 typedef void message_log_visit_fn(void *context, const struct message_record *record);
 bool message_log_read(const struct paths *paths, message_log_visit_fn *visit, void *context);
+
+/* Appends `record`. Returns the size of the log in bytes, or -1 if it cannot be written. */
+int64_t message_log_append(const struct paths *paths, const struct message_record *record);
+
+/* Appends a record that the quarantined copy `record` has just left the quarantine with `outcome`. */
+void message_log_removal(const struct paths *paths, const struct message_record *record, const char *outcome);

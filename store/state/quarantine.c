@@ -19,7 +19,15 @@
 
 #define RECORD_TIME_MAX_S INT64_C(253402300799) /* end of year 9999; prevents overflow in ages */
 
-enum { HEADER_SCANNED_MAX = 65536 };
+#define IDENTITY_FIELD(member)                                                                               \
+	{.name = #member,                                                                                    \
+	        .type = FIELD_STRING,                                                                        \
+	        .offset = offsetof(struct message_record, identity.member),                                  \
+	        .size = sizeof((struct message_identity *)NULL)->member,                                     \
+	        .is_free_text = true,                                                                        \
+	        .is_appended = true}
+
+enum { VERDICT_FIELDS = 11 }; /* the first rows of record_fields */
 
 static bool has_valid_id(const void *record)
 {
@@ -42,7 +50,19 @@ static const struct field record_fields[] = {
         FREE_TEXT_FIELD(struct message_record, outcome),
         FREE_TEXT_FIELD(struct message_record, cause),
         FREE_TEXT_FIELD(struct message_record, reply),
+        IDENTITY_FIELD(from),
+        IDENTITY_FIELD(from_name),
+        IDENTITY_FIELD(message_id),
+        {.name = "queued_time",
+                .type = FIELD_UINT,
+                .offset = offsetof(struct message_record, queued_s),
+                .size = sizeof(int64_t),
+                .max = RECORD_TIME_MAX_S,
+                .is_appended = true},
+        FIELD(FIELD_STRING, struct message_record, queue_id, 0, .is_free_text = true, .is_appended = true),
 };
+const struct schema message_verdict_schema = {
+        .fields = record_fields, .count = VERDICT_FIELDS, .size = sizeof(struct message_record)};
 const struct schema message_record_schema = {
         SCHEMA(struct message_record, record_fields), .is_valid = has_valid_id};
 

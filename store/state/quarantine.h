@@ -14,8 +14,8 @@
 #include "proto/ingress/quarantine_index.h"
 #include "proto/smtp/envelope.h"
 #include "proto/util/reason.h"
+#include "store/codec/headers.h"
 #include "store/codec/record_json.h"
-#include "store/codec/subject.h"
 #include "store/os/paths.h"
 
 /* In paths.ingress and readable by meshd: the messages to list in the quarantine notice. */
@@ -43,10 +43,18 @@ struct message_record {
 	uint64_t size;               /* in bytes */
 	char outcome[16], cause[24]; /* outcome_name() and refusal_cause_name() */
 	char reply[REASON_SIZE];     /* the mail server's SMTP reply */
+
+	/* Records from 2.7 and older lack the rest. */
+	struct message_identity identity; /* empty if the verdict came before DATA */
+	int64_t queued_s;                 /* when the relay queued it, by its clock; 0 if live or unknown */
+	char queue_id[QUEUE_IDENT_SIZE];  /* for a bounce: the failed message's ID at the exit, or "" */
 };
 
 /* Decoded strings may contain control characters. */
 extern const struct schema message_record_schema;
+
+/* Only the fields up to `reply`, so nothing from the message's headers. */
+extern const struct schema message_verdict_schema;
 
 /* The recipients of one quarantined message. All records share the same ID. */
 struct quarantine_envelope {

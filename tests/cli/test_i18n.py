@@ -38,7 +38,7 @@ def test_setting_overrides_lang(server, setting, lang, prefix):
     assert prefix in server.refuses("domain", "remove", "luz.example", lang=lang)
 
 
-@pytest.mark.parametrize("command", ["--help", "why --help", "trace"])
+@pytest.mark.parametrize("command", ["--help", "why --help", "trace x y"])
 @pytest.mark.translation
 def test_language_setting_applies_to_help_and_usage_errors(server, command):
     server.append("meshd.conf", "language es\n")

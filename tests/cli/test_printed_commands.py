@@ -147,7 +147,7 @@ def test_each_command_that_a_document_mentions_exists(refusals, language):
     [
         "meshctl chek",
         "meshctl doctor --sts",
-        "meshctl trace",
+        "meshctl trace x y",
         "meshctl setup relays",
         "meshctl service restart ingress realy",
         "meshctl config set public_adress ADDRESS",

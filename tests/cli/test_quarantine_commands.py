@@ -211,3 +211,15 @@ def test_leave_keeps_the_images_volume_until_the_quarantine_is_empty(server, var
     assert advice in server.ok("leave", MESHD_IN_IMAGE="yes")
     server.ok("domain", "add", "luz.example")  # more mail may be quarantined
     assert advice not in server.ok("leave", MESHD_IN_IMAGE="yes")
+
+
+def test_logs_each_deleted_copy(server, quarantine):
+    second = {**WHOLE, "recipient": "pepe@luz.example"}
+    (quarantine / "envelopes" / WHOLE["id"]).write_text(f"{json.dumps(WHOLE)}\n{json.dumps(second)}\n")
+    server.ok("quarantine", "delete", "--yes", "--to", "pepe@luz.example")
+    server.ok("quarantine", "delete", "aaa1")
+    records = map(json.loads, (quarantine.parent / "messages.log").read_text().splitlines())
+    assert [(each["recipient"], each["outcome"]) for each in records] == [
+        ("pepe@luz.example", "deleted"),
+        ("marta@luz.example", "deleted"),
+    ]

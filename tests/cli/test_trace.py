@@ -2,11 +2,13 @@
 """`meshctl trace`, `queue` and `why ADDRESS`, with a canned message log and queue listings."""
 
 import json
+import os
 import time
 
 import pytest
 
 from tests.cli.server import NET
+from tests.support import schema
 
 NOW = int(time.time())
 HOUR = 3600
@@ -55,26 +57,19 @@ def trace(server, daemon):
 
 def test_merges_sources_chronologically(trace):
     assert trace("<marta@luz.example>") == ["delivered", "deferred", "left_quarantine", "queued"]
-    assert trace("marta+news@luz.example") == ["delivered", "queued"]
-    assert len(trace("outside.example")) == 6
+    assert trace("marta+news@luz.example") == ["delivered"]
+    assert len(trace("outside.example")) == 5
 
 
 def test_accepts_a_unicode_domain(server, trace):
-    assert sorted(trace("<ines@ÑANDÚ.example>")) == sorted(trace("ñandú.example")) == ["delivered", "queued"]
+    assert trace("<ines@ÑANDÚ.example>") == trace("ñandú.example") == ["delivered"]
     assert "IDNA2008" in server.refuses("trace", "ines@☃.example")
 
 
 def test_shows_live_rejection(server, trace):
-    assert trace("pepe@luz.example") == ["refused", "queued"]
+    assert trace("pepe@luz.example") == ["refused"]
     screen = server.ok("trace", "pepe@luz.example")
     assert "Rejected: relayed by ana." in screen and "  > 554 5.7.1 Listed" in screen
-
-
-def test_only_a_relay_suggests_searching_its_log(server, trace):
-    assert "journalctl" not in server.ok("trace", "luz.example")
-    (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
-    assert server.ok("trace", "o'neil+$x@luz.example").endswith(" | grep -ie o.neil+.x@luz.example\n")
-    assert trace("luz.example")  # the JSON is still valid
 
 
 def test_since_takes_an_age_or_a_time(trace):
@@ -95,8 +90,9 @@ def test_quotes_replies_and_reports_disconnected_relay(server, trace):
 @pytest.mark.parametrize(
     "words",
     [
-        ["marta"],
-        ["a b@luz.example"],
+        [],
+        [""],
+        ["x" * 255],
         ["x@luz.example", "--since", "2026-02-30"],
         ["x@y.test", "--since", "2"],
     ],
@@ -112,5 +108,158 @@ def test_why_suggests_trace_for_email_address(server, daemon):
 
 
 def test_lists_outbound_mail(trace):
-    states = [state for state in trace("eva@luz.example") if state != "queued"]
-    assert states == ["send-deferred", "send-refused", "handed_over", "send-bounced"]
+    assert trace("eva@luz.example") == ["send-deferred", "send-refused", "handed_over", "send-bounced"]
+
+
+@pytest.fixture
+def search(server, daemon):
+    """A function that returns the screen of `trace` for a message log and ana's queue, on one line."""
+    directory = server.prefix / "var/lib/meshd-ingress" / NET
+    directory.mkdir(parents=True)
+
+    def run(records, *words, queued=(), **queue):
+        (directory / "messages.log").write_text("".join(json.dumps(each) + "\n" for each in records))
+        queues = [{"relay": ANA, "state": "listed", "total": len(queued), "messages": queued, **queue}]
+        daemon.reply = json.dumps({"result": {"id": 1, "queues": queues}}).encode()
+        schema.check("trace", server.ok("--json", "trace", *words))
+        return " ".join(server.ok("trace", *words).split())
+
+    return run
+
+
+HEADERS = {"from": "tia+x@news.far.example", "from_name": "Rosa Gil", "message_id": "a1$b@host_1.local"}
+SENT = {
+    **record(1, 3, "sent", "nico@far.example"),
+    **{**HEADERS, "sender": "eva@luz.example", "reply": "250 2.0.0 Ok: queued as Q1"},
+}
+OUTBOUND = {**QUEUED, "sender": SENT["sender"], "recipient": SENT["recipient"], "is_outbound": True}
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["tia", "TIA@", "tia@news.far.example", "far.example", "rosa gil", "<a1$b@host_1.local>", "nico@out"],
+)
+def test_finds_what_a_person_remembers(search, text):
+    screen = search([{**record(1, 1, "delivered"), **HEADERS}], text)
+    assert "From: Rosa Gil <tia+x@news.far.example> Message-ID: <a1$b@host_1.local> Delivered" in screen
+
+
+@pytest.mark.parametrize("text", ["tio", "ar.example", "@far.example", "ia@news.far.example", "host_1"])
+def test_leaves_out_near_misses(search, text):
+    assert "No matching message" in search([{**record(1, 1, "delivered"), **HEADERS}], text)
+
+
+def test_since_alone_lists_everything_from_the_start_of_yesterday(search):
+    today = time.localtime()
+    midnight = int(time.mktime((*today[:2], today.tm_mday - 1, 0, 0, 0, 0, 0, -1)))
+    records = [
+        {**record(1, 0, "refused"), "time": midnight - 1},
+        {**record(2, 0, "delivered"), "time": midnight},
+    ]
+    screen = search(records, "--since", "yesterday")
+    assert "Delivered" in screen and "Rejected" not in screen
+
+
+def local_time(hours_ago):
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(NOW - hours_ago * HOUR))
+
+
+def test_shows_when_mail_that_waited_was_accepted(search):
+    screen = search([{**record(1, 1, "delivered"), "queued_time": NOW - 9 * HOUR}], "nico")
+    assert screen.startswith(local_time(1)) and f"which accepted it at {local_time(9)}." in screen
+
+
+@pytest.mark.parametrize(
+    ("outcome", "text"),
+    [("released", "Released to your mail server at"), ("deleted", "Deleted at"), ("expired", "Deleted at")],
+)
+@pytest.mark.parametrize("since", ["9h", "2h"])
+def test_shows_how_mail_left_the_quarantine(search, outcome, text, since):
+    screen = search([record(1, 5, "quarantined"), record(1, 1, outcome)], "--since", since)
+    assert screen.count("Was in quarantine") == 1 and f"{text} {local_time(1)}" in screen
+
+
+def test_outbound_mail_is_queued_or_has_left_the_queue(search):
+    screen = search([SENT], "tia", queued=[{**OUTBOUND, "reason": "450 later"}])
+    assert "queued at the exit ana" in screen and "> 450 later" in screen and "Handed over" not in screen
+    screen = search([SENT], "tia", queued=[{**OUTBOUND, "id": "Q2"}])
+    assert "probably delivered" in screen and screen.endswith("run this on ana: meshctl trace Q1")
+
+
+def test_a_bounce_belongs_to_the_message_with_its_queue_id(search):
+    later = {**SENT, "from": "tio@luz.example", "reply": "250 2.0.0 Ok: queued as Q2"}
+    bounce = {**record(3, 1, "send-bounced", SENT["recipient"]), "sender": SENT["sender"], "queue_id": "Q1"}
+    for since in ("9h", "2h"):
+        screen = search([SENT, later, bounce], "tia", "--since", since)
+        assert "Bounced" in screen and "probably" not in screen
+    screen = search([SENT, later, bounce], "tio")
+    assert "probably delivered" in screen and "Bounced" not in screen
+
+
+@pytest.mark.parametrize(
+    ("change", "queue"),
+    [
+        ({"sender": ""}, {}),
+        ({"time": NOW + 9 * HOUR}, {}),  # handed over after the listing
+        ({"relay_key": "b" * 58}, {}),
+        ({}, {"state": "not_connected"}),
+        ({}, {"total": 101}),
+        ({}, {"queued": [{**QUEUED, "id": "Q2", "recipient": SENT["sender"]}]}),  # its bounce may be waiting
+    ],
+)
+def test_says_when_the_fate_of_outbound_mail_is_not_known(search, change, queue):
+    screen = search([{**SENT, **change}], "tia", **queue)
+    assert "is not known here" in screen and "probably" not in screen
+
+
+def test_promises_no_bounce_to_a_null_sender(search):
+    refused = record(1, 1, "send-refused")
+    assert "return it" in search([refused], "marta")
+    assert "return it" not in search([{**refused, "sender": ""}], "marta")
+
+
+def test_headers_stay_text(server, search):
+    search([{**record(1, 1, "delivered"), **HEADERS, "from_name": "a\n  Rejected\x1b[2J\x02"}], "tia")
+    assert "  From: a?  Rejected?[2J? <tia" in server.ok("trace", "tia")
+
+
+RELAY_LOG = """\
+cleanup[1]: A1: message-id=<m1@luz>
+qmgr[1]: A1: from=<eva@luz.example>, size=9, nrcpt=2 (queue active)
+outbound/smtp[1]: A1: to=<nico@far.example>, relay=none, dsn=4.4.1, status=deferred (no route)
+outbound/smtp[1]: A1: to=<nico@far.example>, relay=mx[192.0.2.1]:25, dsn=2.0.0, status=sent (250 Ok (1))
+outbound/smtp[1]: A1: to=<"x>, status=sent (y"@far.example>, relay=none, status=bounced (550 \x1b[2J\xff)
+qmgr[1]: A1: removed
+milter[1]: B2: from=<"tia@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Ok)
+smtpd[1]: NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 550 5.1.1 Who?; from=<tia@far.example> to=<x@y>
+smtpd[1]: warning: z[1]: C3: to=<tia@far.example>, relay=none, status=sent (forged)
+qmgr[1]: D4: from=<pepe@luz.example>, size=9, nrcpt=1 (queue active)
+outbound/smtp[1]: D4: to=<a@b.example>, relay=none, status=deferred (no route)
+qmgr[1]: D4: from=<pepe@luz.example>, status=expired, returned to sender
+"""
+
+
+def test_a_relay_searches_its_log(server, trace, tmp_path):
+    stamp = time.strftime("%b %d %H:%M:%S", time.localtime(NOW - HOUR))
+    lines = "".join(f"{stamp} vps meshd-relay/{line}\n" for line in RELAY_LOG.splitlines())
+    (tmp_path / "log").write_bytes(lines.encode("latin-1"))
+    journalctl = tmp_path / "journalctl"
+    journalctl.write_text(f"#!/bin/sh\ncat {tmp_path}/log\n")
+    journalctl.chmod(0o755)
+    path = f"{tmp_path}:{os.environ['PATH']}"
+
+    def logged(*words):
+        output = server.ok("--json", "trace", *words, PATH=path)
+        schema.check("trace", output)
+        return [(each["state"], each["reply"]) for each in json.loads(output)["relay_log"]]
+
+    assert "relay_log" not in server.ok("--json", "trace", "eva", PATH=path)
+    (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
+    for text in ("eva@luz.example", "A1", "<m1@luz>"):
+        assert logged(text) == [("sent", "250 Ok (1)"), ("bounced", "550 ?[2J?")]
+    assert logged("tia") == [("sent", "250 Ok"), ("rejected", "550 5.1.1 Who?")]
+    assert logged("pepe") == [("bounced", "no route")]
+    assert logged("--since", "30m") == []
+    assert f"{local_time(1)}  <eva@luz.example> -> <nico@far.example>" in server.ok("trace", "A1", PATH=path)
+    (tmp_path / "log").unlink()
+    assert "log could not be read" in server.ok("trace", "eva", PATH=path)

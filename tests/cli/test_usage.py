@@ -60,7 +60,7 @@ def test_misspelled_command_gets_suggestion(blank):
 @pytest.mark.parametrize(
     "command",
     [
-        "trace",
+        "trace x y",
         "members x y",
         "domain add",
         "setup everything",

@@ -14,7 +14,7 @@ import pytest
 
 from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound_setup import SETUP
-from tests.support import dns_table, dnssec, schema
+from tests.support import dns_table, dnssec, schema, smtp
 from tests.support.build import SOURCE
 from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
@@ -252,6 +252,67 @@ def test_the_documented_steps_delete_only_the_spam(community, luz):
     wait_for_message(community, "genuine")
     community.wait_for_output("luz", "grep -rh ^Subject /var/home/marta", "inbound from the same sender")
     assert "Subject: spam" not in "".join(community.mail.inbox())
+
+
+def with_from(name):
+    """Returns a message whose From header shares nothing with its envelope."""
+    return (
+        f'From: "A <b@c>" <{name}@from.example>\r\nMessage-ID: <{name}.1@id>\r\nSubject: {name}\r\n\r\nHi\r\n'
+    )
+
+
+def fate(community, name, text):
+    """Waits until a search for the From address reports `text`. Returns the screen without line breaks."""
+    return " ".join(community.wait_for_output("luz", f"meshctl trace {name}@from.example", text).split())
+
+
+def test_trace_tells_the_fate_of_inbound_mail_from_its_from_address(community, luz):
+    vps = community["vps"]
+
+    def receive(name):
+        with smtp.Session(vps.public, machine=community.external) as session:
+            session.command(f"EHLO {community.external.host}")
+            return session.submit_text(EXTERNAL_SENDER, MARTA, with_from(name))
+
+    luz.sh("postconf -e 'header_checks=regexp:{{/^Subject:.junk/ REJECT junk}}'; systemctl restart postfix")
+    luz.sh(f"systemctl stop {INGRESS}")
+    assert receive("waited").startswith("250") and receive("junk-held").startswith("250")
+    luz.sh(f"systemctl start {INGRESS}")
+    assert "It waited at the relay, which accepted it at 20" in fate(community, "waited", "Delivered")
+    held = fate(community, "junk-held", "In quarantine")
+
+    assert receive("live").startswith("250") and receive("junk-live").startswith("550")
+    screen = fate(community, "live", "Delivered: relayed by vps")
+    assert "From: A <b@c> <live@from.example> Message-ID: <live.1@id>" in screen and "waited" not in screen
+    assert "> 550 5.7.1 junk" in fate(community, "junk-live", "Rejected")
+    assert "> 250 2.0.0 Ok: queued as" in community.wait_for_output("vps", "meshctl trace live.1@id", "Sent:")
+    assert "5.7.1 junk" in community.wait_for_output("vps", "meshctl trace junk-live.1@id", "Rejected:")
+
+    luz.sh("postconf -X header_checks; systemctl restart postfix")
+    community.run("luz", "meshctl quarantine release " + re.search(r"quarantine show (\S+)", held)[1])
+    fate(community, "junk-held", "Released to your mail server at 20")
+    assert "from.example" not in luz.read(f"/var/log/{INGRESS}.log")
+
+
+def test_trace_tells_the_fate_of_outbound_mail_from_its_from_address(community, luz):
+    def send(name, recipient=EXTERNAL_SENDER):
+        luz.run("sendmail", "-f", MARTA, recipient, input=with_from(name).replace("\r", ""))
+
+    send("arrives")
+    send("bounces", "nadie@outside.example")
+    command = re.search(r"on vps: (meshctl trace \w+)", fate(community, "arrives", "probably delivered"))[1]
+    assert "> 250 2.0.0 Ok" in community.wait_for_output("vps", command, "Sent: the next server accepted")
+    screen = fate(community, "bounces", "Bounced: the exit vps")
+    assert "550 5.1.1" in screen and "probably" not in screen
+
+    community.external.sh("postconf -e smtpd_data_restrictions=defer; systemctl reload postfix")
+    send("waits")
+    assert "queued at the exit vps" in fate(community, "waits", "Try again later")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
+    community["vps"].sh("meshctl queue flush luz")
+    fate(community, "waits", "probably delivered")
+    for name in ("luz", "vps"):
+        schema.check("trace", community[name].sh("meshctl --json trace --since 1h"))
 
 
 def test_a_suite_resets_relayhost(community, luz):

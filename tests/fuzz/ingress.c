@@ -7,6 +7,7 @@
 #include "proto/ingress/verdict.h"
 #include "proto/smtp/dsn.h"
 #include "proto/wire/canary.h"
+#include "store/codec/headers.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { CHUNK_SIZE = 7 }; /* small, so that lines are split everywhere */
@@ -154,6 +155,11 @@ static void check_message(struct bytes spooled)
 	INVARIANT(state == DATA_END && rest.length == 0 && bytes_equal(bytes_of(decoded, length), spooled));
 	header_counter_feed(&passes, spooled);
 	canary_find_token(spooled, token);
+	struct message_identity identity = identity_extract(spooled);
+
+	INVARIANT(strchr(identity.from, '\n') == NULL && strchr(identity.from_name, '\n') == NULL);
+	INVARIANT(received_time_extract(spooled) >= 0);
+	INVARIANT(dsn_queue_id(dsn_find_report(spooled)).length <= spooled.length);
 	for (struct bytes report = dsn_find_report(spooled); dsn_next_failure(&report, &failure);)
 		INVARIANT(strchr(failure.diagnostic.text, '\n') == NULL);
 	free(stream);

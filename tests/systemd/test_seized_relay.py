@@ -75,15 +75,14 @@ def on_disk(ana, texts):
     return set(found.stdout.splitlines())
 
 
-def test_trace_leads_to_the_logged_delivery(community):
+def test_trace_shows_the_logged_delivery(community):
     ana = community["ana"]
     with smtp.Session(ana.public, machine=community.external) as session:
         session.command(f"EHLO {community.external.host}")
         queue_id = session.submit(RECIPIENT).split()[-1]
-    search = ana.sh(f"meshctl trace {RECIPIENT}").splitlines()[-1]
-    (line,) = community.wait_for_output("ana", f"{search} | grep status=sent", queue_id).splitlines()
-    assert f"{queue_id}: from=<{smtp.SENDER}>, to=<{RECIPIENT}>" in line
-    assert "status=sent (250 2.0.0 Ok: queued as " in line
+    screen = community.wait_for_output("ana", f"meshctl trace {RECIPIENT}", f"Queue ID: {queue_id}")
+    logged = screen.partition("In this relay's log:")[2]
+    assert f"<{smtp.SENDER}> -> <{RECIPIENT}>" in logged and "> 250 2.0.0 Ok: queued as " in logged
 
 
 def test_fast_live_delivery_leaves_no_sender_on_disk(community):

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "store/codec/subject.h"
+#include "store/codec/headers.h"
 
 #include <stddef.h>
 #include <stdio.h>
 #include <strings.h>
+#include <time.h>
 
 #include <sodium.h>
 #include <unistr.h>
@@ -13,10 +14,9 @@
 
 enum { FIELD_SIZE = 1024, CHARSET_SIZE = 41 };
 
-/* Copies the unfolded value of the first Subject header, truncating it to fit. */
-static void find_field(struct bytes start, char out[FIELD_SIZE])
+/* Copies the unfolded value of the first header that begins with `name`, truncating it to fit. */
+static void find_field(struct bytes start, const char *name, char out[FIELD_SIZE])
 {
-	static const char name[] = "Subject:";
 	const char *at = (const char *)start.data, *end = at + start.length;
 	size_t length = 0;
 
@@ -105,22 +105,107 @@ static void decode_field(const char *text, struct buffer *out)
 	}
 }
 
-void subject_extract(struct bytes start, char out[SUBJECT_SIZE])
+static void copy_shown(struct bytes text, char *out, size_t size)
 {
-	char field[FIELD_SIZE];
-	struct buffer decoded = {.max = SIZE_MAX};
 	size_t written = 0;
 
-	find_field(start, field);
-	decode_field(field, &decoded);
-	for (struct bytes rest = buffer_bytes(&decoded); rest.length > 0;) {
-		struct bytes shown = unicode_shown(unicode_take(&rest));
+	while (text.length > 0) {
+		struct bytes shown = unicode_shown(unicode_take(&text));
 
-		if (written + shown.length >= SUBJECT_SIZE)
+		if (written + shown.length >= size)
 			break;
 		memcpy(out + written, shown.data, shown.length);
 		written += shown.length;
 	}
 	out[written] = '\0';
+}
+
+static void copy_decoded(const char *text, char *out, size_t size)
+{
+	struct buffer decoded = {.max = SIZE_MAX};
+
+	decode_field(text, &decoded);
+	copy_shown(buffer_bytes(&decoded), out, size);
 	buffer_fini(&decoded);
+}
+
+void subject_extract(struct bytes start, char out[SUBJECT_SIZE])
+{
+	char field[FIELD_SIZE];
+
+	find_field(start, "Subject:", field);
+	copy_decoded(field, out, SUBJECT_SIZE);
+}
+
+/* Returns the first `wanted` outside quoted strings and comments (RFC 5322 3.2), or NULL. */
+static char *find_unquoted(char *text, char wanted)
+{
+	bool is_quoted = false;
+	unsigned depth = 0;
+
+	for (; *text != '\0'; text++) {
+		if (*text == '\\' && text[1] != '\0')
+			text++;
+		else if (*text == '"' && depth == 0)
+			is_quoted = !is_quoted;
+		else if (*text == '(' && !is_quoted)
+			depth++;
+		else if (*text == ')' && depth > 0)
+			depth--;
+		else if (*text == wanted && !is_quoted && depth == 0)
+			return text;
+	}
+	return NULL;
+}
+
+/* Copies the first "<LEFT@RIGHT>" or bare LEFT@RIGHT in `field`, and leaves only the text before it there. */
+static void take_address(char *field, char out[HEADER_ADDRESS_SIZE])
+{
+	char *start = find_unquoted(field, '<');
+
+	out[0] = '\0';
+	if (start != NULL) {
+		copy_shown(bytes_of(start + 1, strcspn(start + 1, ">")), out, HEADER_ADDRESS_SIZE);
+	} else {
+		start = find_unquoted(field, '@');
+		if (start == NULL)
+			return;
+		while (start > field && strchr(" :)", start[-1]) == NULL)
+			start--;
+		copy_shown(bytes_of(start, strcspn(start, " ,;(")), out, HEADER_ADDRESS_SIZE);
+	}
+	*start = '\0';
+}
+
+struct message_identity identity_extract(struct bytes start)
+{
+	struct message_identity identity = {.from = ""};
+	char field[FIELD_SIZE];
+
+	find_field(start, "Message-ID:", field);
+	take_address(field, identity.message_id);
+	find_field(start, "From:", field);
+	take_address(field, identity.from);
+	for (size_t length = strlen(field); length > 0 && strchr(" \"", field[length - 1]) != NULL; length--)
+		field[length - 1] = '\0';
+	copy_decoded(field + strspn(field, " \""), identity.from_name, sizeof identity.from_name);
+	return identity;
+}
+
+int64_t received_time_extract(struct bytes start)
+{
+	char field[FIELD_SIZE];
+	struct tm date = {.tm_sec = 0}, zone = {.tm_sec = 0};
+
+	find_field(start, "Received:", field);
+	const char *at = strrchr(field, ';');
+
+	if (at != NULL)
+		at = strptime(at, "; %a, %d %b %Y %H:%M:%S ", &date);
+	if (at == NULL || (*at != '+' && *at != '-') || strptime(at + 1, "%H%M", &zone) == NULL)
+		return 0;
+	int64_t offset_s = (int64_t)zone.tm_hour * 3600 + (int64_t)zone.tm_min * 60;
+	int64_t time_s = (int64_t)timegm(&date) + (*at == '+' ? -offset_s : offset_s);
+
+	return time_s > 0 && time_s <= UINT32_MAX ? time_s : 0;
 }

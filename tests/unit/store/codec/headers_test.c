@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Extracting a displayable Subject from a quarantined message.
+ * Extracting displayable headers from a message.
  */
 #include "tests/unit/support/unit.h"
 
 #include <stdio.h>
 
-#include "store/codec/subject.h"
+#include "store/codec/headers.h"
 
 static const char *subject_of(const char *message)
 {
@@ -86,6 +86,58 @@ static void truncates_long_subject_at_character_boundary(void **state)
 	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 2);
 }
 
-UNIT_MAIN(T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
-        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
-        T(truncates_long_subject_at_character_boundary))
+static void finds_the_address_and_name_in_from(void **state)
+{
+	static const char *const cases[][3] = {
+	        {"From: a@b\n", "a@b", ""},
+	        {"from:a@b (Ana <c@d>), e@f\n", "a@b", ""},
+	        {"From: \"Gil, <c@d>\"\n\t<a@b>\n", "a@b", "Gil, <c@d>"},
+	        {"From: =?utf-8?Q?T=C3=ADa=0A?= <a@b>\n", "a@b",
+	                "T\xc3\xad"
+	                "a?"},
+	        {"From: <a\033@b", "a?@b", ""},
+	        {"To: a@b\n\nFrom: a@b\n", "", ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		struct message_identity identity = identity_extract(text_bytes(cases[i][0]));
+
+		assert_string_equal(identity.from, cases[i][1]);
+		assert_string_equal(identity.from_name, cases[i][2]);
+	}
+}
+
+static void bounds_the_message_id(void **state)
+{
+	char message[2000];
+	struct message_identity identity = identity_extract(text_bytes("Message-Id:\n <1@b> (x)\n"));
+
+	(void)state;
+	assert_string_equal(identity.message_id, "1@b");
+	snprintf(message, sizeof message, "Message-ID: <%01500d@b>\n", 1);
+	identity = identity_extract(text_bytes(message));
+	assert_int_equal(strlen(identity.message_id), HEADER_ADDRESS_SIZE - 1);
+}
+
+static int64_t received_at(const char *date)
+{
+	char message[200];
+
+	snprintf(message, sizeof message, "Received: from a;b\n\tby c; %s\nReceived: x\n", date);
+	return received_time_extract(text_bytes(message));
+}
+
+static void reads_the_time_of_the_first_received_header(void **state)
+{
+	(void)state;
+	assert_int_equal(received_at("Fri, 15 Jan 2027 08:00:00 +0000 (UTC)"), 1800000000);
+	assert_int_equal(received_at("Fri,\n 15 Jan 2027 04:30:00 -0330"), 1800000000);
+	assert_int_equal(received_at("Fri, 15 Jan 2027 08:00:00"), 0);
+	assert_int_equal(received_at("Fri, 15 Jan 1927 08:00:00 +0000"), 0);
+}
+
+UNIT_MAIN(T(finds_the_address_and_name_in_from), T(bounds_the_message_id),
+        T(reads_the_time_of_the_first_received_header), T(extracts_and_unfolds_first_subject),
+        T(decodes_words_in_utf_8_and_latin_1), T(leaves_malformed_encoded_word_unchanged),
+        T(replaces_terminal_and_bidi_control_characters), T(truncates_long_subject_at_character_boundary))

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/commands/trace_ingress.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/render/text.h"
+#include "proto/ingress/verdict.h"
+#include "proto/util/alloc.h"
+#include "store/state/message_log.h"
+
+struct collector {
+	const struct paths *paths;
+	struct search *search;
+	json_t *list;
+};
+
+static bool is_match(const struct search *search, const struct message_record *record)
+{
+	return search_matches_address(search, record->sender) ||
+	       search_matches_address(search, record->recipient) ||
+	       search_matches_address(search, record->identity.from) ||
+	       search_matches_name(search, record->identity.from_name) ||
+	       search_matches_id(search, record->identity.message_id) ||
+	       search_matches_id(search, record->id);
+}
+
+static bool has_outcome(const struct message_record *record, const char *outcome)
+{
+	return strcmp(record->outcome, outcome) == 0;
+}
+
+static json_t *message_of(const struct message_record *record, const char *state)
+{
+	json_t *message = record_to_json_value(&message_record_schema, record);
+
+	json_object_del(message, "outcome");
+	if (record->queued_s == 0)
+		json_object_del(message, "queued_time");
+	json_object_set_new(message, "state", json_string(state));
+	return message;
+}
+
+static void add(struct collector *collector, json_t *message)
+{
+	search_append(collector->search, collector->list, message);
+}
+
+static void set_fate(json_t *message, const char *fate, int64_t time_s)
+{
+	json_object_set_new(message, "fate", json_string(fate));
+	json_object_set_new(message, "fate_time", json_integer(time_s));
+}
+
+void trace_copy_identity(json_t *to, const json_t *from)
+{
+	static const char *const names[] = {"from", "from_name", "message_id"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		json_object_set_new(to, names[i], json_string(field_text(from, names[i])));
+}
+
+/* --- Deferrals --- */
+
+/* Removes from `list` an earlier deferral of the same message and returns its number of attempts, or 0. */
+static long long take_earlier_attempts(json_t *list, const json_t *message)
+{
+	static const char *const names[] = {
+	        "state", "sender", "recipient", "relay_key", "size", "message_id"};
+
+	for (size_t i = json_array_size(list); i-- > 0;) {
+		const json_t *earlier = json_array_get(list, i);
+		long long attempts = field_integer(earlier, "attempts");
+		bool is_same = true;
+
+		for (size_t k = 0; k < ARRAY_COUNT(names) && is_same; k++)
+			is_same = json_equal(json_object_get(earlier, names[k]),
+			                  json_object_get(message, names[k])) != 0;
+		if (is_same) {
+			json_array_remove(list, i);
+			return attempts;
+		}
+	}
+	return 0;
+}
+
+static void add_deferral(struct collector *collector, const struct message_record *record)
+{
+	json_t *message = message_of(record, record->outcome);
+
+	json_object_set_new(
+	        message, "attempts", json_integer(take_earlier_attempts(collector->list, message) + 1));
+	add(collector, message);
+}
+
+/* --- Outbound mail --- */
+
+static void add_handover(struct collector *collector, const struct message_record *record)
+{
+	const char *queued_as = strstr(record->reply, "queued as ");
+	json_t *message = message_of(record, "handed_over");
+	char queue_id[QUEUE_ID_SIZE] = "";
+
+	if (queued_as != NULL)
+		sscanf(queued_as, "queued as %32[0-9A-Za-z]", queue_id);
+	json_object_set_new(message, "queue_id", json_string(queue_id));
+	json_object_set_new(message, "fate", json_string("unknown"));
+	add(collector, message);
+}
+
+/* Finds the message that bounced. A record from 2.7 has no queue ID, so it gets the latest candidate. */
+static json_t *find_bounced(const json_t *list, const struct message_record *bounce)
+{
+	for (size_t i = json_array_size(list); i-- > 0;) {
+		json_t *message = json_array_get(list, i);
+		const char *recipient = field_text(message, "recipient");
+		bool has_same_id = field_equals(message, "queue_id", bounce->queue_id);
+
+		if (!field_equals(message, "fate", "unknown") ||
+		        !field_equals(message, "relay", bounce->relay))
+			continue;
+		if (strcasecmp(recipient, bounce->recipient) == 0 &&
+		        (has_same_id || bounce->queue_id[0] == '\0'))
+			return message;
+		if (has_same_id && !is_printable_ascii(recipient)) /* a bounce spells these differently */
+			return message;
+	}
+	return NULL;
+}
+
+/* A bounce has none of the message's headers, so it also matches if the message did. */
+static void add_bounce(struct collector *collector, const struct message_record *record)
+{
+	json_t *bounced = find_bounced(collector->list, record);
+
+	if (bounced == NULL && !is_match(collector->search, record))
+		return;
+	json_t *message = message_of(record, record->outcome);
+
+	if (bounced != NULL) {
+		set_fate(bounced, "bounced", record->time_s);
+		trace_copy_identity(message, bounced);
+	}
+	add(collector, message);
+}
+
+/* --- The quarantine --- */
+
+static void on_quarantined(void *context, struct quarantine_envelope envelope, bool has_content)
+{
+	struct collector *collector = context;
+
+	for (unsigned i = 0; i < envelope.count; i++) {
+		const struct message_record *record = &envelope.records[i];
+
+		if (record->time_s >= collector->search->since && is_match(collector->search, record))
+			add(collector, message_of(record, has_content ? "quarantined" : "envelope_only"));
+	}
+}
+
+static bool is_in_quarantine(const struct paths *paths, const struct message_record *record)
+{
+	struct quarantine_envelope envelope = quarantine_read_envelope(paths, record->id);
+	bool is_kept = false;
+
+	for (unsigned i = 0; i < envelope.count; i++)
+		is_kept |= strcmp(envelope.records[i].recipient, record->recipient) == 0;
+	free(envelope.records);
+	return is_kept;
+}
+
+/* Records how a copy left the quarantine. If its arrival is not listed, it is listed at this time instead. */
+static void add_removal(struct collector *collector, const struct message_record *record)
+{
+	json_t *message;
+
+	for (size_t i = json_array_size(collector->list); i-- > 0;) {
+		message = json_array_get(collector->list, i);
+		if (field_equals(message, "id", record->id) &&
+		        field_equals(message, "state", "left_quarantine") &&
+		        field_equals(message, "recipient", record->recipient)) {
+			set_fate(message, record->outcome, record->time_s);
+			return;
+		}
+	}
+	message = message_of(record, "left_quarantine");
+	set_fate(message, record->outcome, record->time_s);
+	add(collector, message);
+}
+
+/* --- The log --- */
+
+/* Skips canaries, and mail that is still in quarantine, which on_quarantined() adds. */
+static void add_match(struct collector *collector, const struct message_record *record)
+{
+	if (has_outcome(record, outcome_name(OUTCOME_DEFERRED)) || has_outcome(record, MESSAGE_SEND_DEFERRED))
+		add_deferral(collector, record);
+	else if (has_outcome(record, outcome_name(OUTCOME_DELIVERED)) ||
+	         has_outcome(record, outcome_name(OUTCOME_REFUSED)) ||
+	         has_outcome(record, MESSAGE_SEND_REFUSED))
+		add(collector, message_of(record, record->outcome));
+	else if (has_outcome(record, MESSAGE_SENT))
+		add_handover(collector, record);
+	else if (has_outcome(record, MESSAGE_RELEASED) || has_outcome(record, MESSAGE_DELETED) ||
+	         has_outcome(record, MESSAGE_EXPIRED))
+		add_removal(collector, record);
+	else if (has_outcome(record, outcome_name(OUTCOME_QUARANTINED)) &&
+	         !is_in_quarantine(collector->paths, record))
+		add(collector, message_of(record, "left_quarantine"));
+}
+
+static void on_logged(void *context, const struct message_record *record)
+{
+	struct collector *collector = context;
+
+	/* An older message is collected if it was sent, since its bounce may be recent. */
+	if (record->time_s < collector->search->since && !has_outcome(record, MESSAGE_SENT))
+		return;
+	if (has_outcome(record, MESSAGE_SEND_BOUNCED))
+		add_bounce(collector, record);
+	else if (is_match(collector->search, record))
+		add_match(collector, record);
+}
+
+enum exit_status trace_ingress(const struct cli *cli, struct search *search, json_t *messages)
+{
+	struct collector logged = {&cli->paths, search, json_array()};
+	struct collector quarantined = {&cli->paths, search, json_array()};
+	enum exit_status status = become_ingress_user(cli);
+
+	if (status == EXIT_OK && !message_log_read(&cli->paths, on_logged, &logged))
+		status = fail_file(cli->paths.ingress);
+	if (status == EXIT_OK && !quarantine_list(&cli->paths, on_quarantined, &quarantined) &&
+	        errno != ENOENT)
+		status = fail_file(cli->paths.ingress);
+	for (size_t i = 0; i < json_array_size(logged.list); i++) {
+		if (field_integer(json_array_get(logged.list, i), "time") >= search->since)
+			json_array_append(messages, json_array_get(logged.list, i));
+	}
+	json_array_extend(messages, quarantined.list);
+	json_decref(logged.list);
+	json_decref(quarantined.list);
+	return status;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Searches the ingress's message log and the quarantine for `meshctl trace`.
+ */
+#pragma once
+
+#include "cli/commands/trace_search.h"
+
+/*
+ * Appends the matches to `messages`, or prints an error. Gives up root for good. A handed-over message has
+ * the "fate" "bounced" if its bounce is logged, and otherwise "unknown".
+ */
+enum exit_status trace_ingress(const struct cli *cli, struct search *search, json_t *messages);
+
+/* Copies the From and Message-ID headers from one entry to another about the same message. */
+void trace_copy_identity(json_t *to, const json_t *from);

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "cli/commands/trace_search.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+#include <unistr.h>
+
+#include "cli/commands/queue_client.h"
+#include "cli/render/text.h"
+#include "proto/types/idn.h"
+#include "proto/wire/canary.h"
+
+enum { SHOWN_MAX = 100 };
+
+/* Anything that cannot be an address or a domain is a fragment, as many Message-IDs are. */
+static enum search_kind kind_of(const char *text)
+{
+	const char *at_sign = strrchr(text, '@'), *domain = at_sign != NULL ? at_sign + 1 : text;
+	struct domain_name parsed;
+
+	for (const char *at = text; at < domain; at++) {
+		if (*at <= ' ' || *at > '~')
+			return SEARCH_FRAGMENT;
+	}
+	if (strchr(domain, '.') == NULL)
+		return SEARCH_FRAGMENT;
+	if (idn_parse_domain(domain, &parsed) == DOMAIN_VALID)
+		return at_sign != NULL ? SEARCH_ADDRESS : SEARCH_DOMAIN;
+	/* queue_read_address() explains what is wrong with a Unicode domain. */
+	return at_sign != NULL && !text_is_ascii(domain) ? SEARCH_ADDRESS : SEARCH_FRAGMENT;
+}
+
+bool search_read(const struct cli *cli, struct search *out)
+{
+	const char *since = cli_option(cli, "--since"), *typed = cli->argc > 0 ? cli->argv[0] : "";
+	size_t length = strlen(typed);
+
+	*out = (struct search){.kind = SEARCH_FRAGMENT};
+	if (length > 2 && typed[0] == '<' && typed[length - 1] == '>') {
+		typed++;
+		length -= 2;
+	}
+	if (length == 0 && since == NULL) {
+		fail_as(ERROR_USAGE, "meshctl trace --help", "%s",
+		        _("give something to search for, or --since"));
+		return false;
+	}
+	if (length >= sizeof out->text - 1 || u8_check((const uint8_t *)typed, length) != NULL) {
+		fail_as(ERROR_INVALID_VALUE, "", "%s",
+		        _("the search text must be UTF-8, and at most 254 bytes"));
+		return false;
+	}
+	memcpy(out->text, typed, length);
+	out->kind = kind_of(out->text);
+	return (out->kind == SEARCH_FRAGMENT || queue_read_address(out->text, out->address)) &&
+	       (since == NULL || read_time(since, &out->since));
+}
+
+static bool is_word_character(char c)
+{
+	return isalnum((unsigned char)c) || c == '-';
+}
+
+/* Finds "luz.example" in "a@news.luz.example", but not in "a@andaluz.example". */
+static bool contains_words(const char *text, const char *words)
+{
+	for (const char *at = strcasestr(text, words); at != NULL; at = strcasestr(at + 1, words)) {
+		if (at == text || !is_word_character(at[-1]))
+			return true;
+	}
+	return false;
+}
+
+/* Finds "tia@" even in "tia+news@far.example". */
+static bool contains_fragment(const char *address, const char *fragment)
+{
+	const char *extension = strchr(address, '+'), *domain = strrchr(address, '@');
+	char plain[2 * QUEUED_ADDRESS_SIZE];
+
+	if (strcasestr(address, fragment) != NULL)
+		return true;
+	if (extension == NULL || domain == NULL || domain < extension)
+		return false;
+	snprintf(plain, sizeof plain, "%.*s%s", (int)(extension - address), address, domain);
+	return strcasestr(plain, fragment) != NULL;
+}
+
+bool search_matches_address(const struct search *search, const char *address)
+{
+	if (search->kind == SEARCH_FRAGMENT)
+		return contains_fragment(address, search->text);
+	return queue_address_matches(search->address, address) ||
+	       (search->kind == SEARCH_DOMAIN && contains_words(address, search->address + 1));
+}
+
+bool search_matches_name(const struct search *search, const char *name)
+{
+	return search->kind == SEARCH_FRAGMENT && strcasestr(name, search->text) != NULL;
+}
+
+bool search_matches_id(const struct search *search, const char *id)
+{
+	return strcasecmp(search->text, id) == 0;
+}
+
+bool is_test_message(const char *sender, const char *recipient)
+{
+	return strncmp(recipient, CANARY_LOCAL_PART "@", strlen(CANARY_LOCAL_PART "@")) == 0 ||
+	       strncmp(sender, "mesh-probe@", strlen("mesh-probe@")) == 0;
+}
+
+void search_append(struct search *search, json_t *list, json_t *message)
+{
+	json_array_append_new(list, message);
+	if (json_array_size(list) > SHOWN_MAX) {
+		search->is_truncated |= field_integer(json_array_get(list, 0), "time") >= search->since;
+		json_array_remove(list, 0);
+	}
+}

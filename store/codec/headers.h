@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Extracts headers from an untrusted message, each as one line that is safe to display. No I/O.
+ *
+ * UTF-8 and Latin-1 encoded words (RFC 2047) are decoded; for other character sets, only ASCII is kept.
+ * iconv(3) is avoided because it would load modules chosen by the sender.
+ */
+#pragma once
+
+#include "proto/util/bytes.h"
+
+enum {
+	HEADER_SCANNED_MAX = 65536, /* bytes at the start of a message; relays reject a longer header */
+	/* These sizes include the NUL. */
+	SUBJECT_SIZE = 160,
+	DISPLAY_NAME_SIZE = 80,
+	HEADER_ADDRESS_SIZE = 256,
+};
+
+/* What a person knows a message by. A field is "" if the message lacks it. */
+struct message_identity {
+	char from[HEADER_ADDRESS_SIZE];       /* the first address in the From header */
+	char from_name[DISPLAY_NAME_SIZE];    /* its display name */
+	char message_id[HEADER_ADDRESS_SIZE]; /* without angle brackets */
+};
+
+/*
+ * Finds the Subject in `start`, the beginning of a message with LF line ends; "" if there is none. The result
+ * is valid UTF-8, cut to fit. Control and formatting characters, and invalid bytes, become "?".
+ */
+void subject_extract(struct bytes start, char out[SUBJECT_SIZE]);
+
+/* Finds the From and Message-ID headers in `start`. Each field is cut and sanitized like a Subject. */
+struct message_identity identity_extract(struct bytes start);
+
+/* Returns the Unix time in the first Received header in `start`, or 0 if it has no valid date. */
+int64_t received_time_extract(struct bytes start);
