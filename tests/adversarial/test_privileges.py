@@ -321,8 +321,15 @@ def test_sanitizes_hostile_meshd_replies(rosa, key):
     assert re.search(r'^- Set "exit ana" in ', plan, re.M), plan
 
 
-def test_purging_follows_no_link(rosa, target_stays_unchanged):
+def test_purging_deletes_the_relay_log_and_follows_no_link(rosa, target_stays_unchanged):
     rosa.sh("meshctl undo", check=False)
     plant_links(rosa, {"tables": TARGET, "state": f"{TARGET}/secret"})
+    for place in ("/run/log/journal", "/var/log/journal"):
+        for journal in ("1234", "1234.meshd-relay"):
+            rosa.sh(f"mkdir -p {place}/{journal} && touch {place}/{journal}/system.journal")
     rosa.run("sh", f"{SOURCE}/debian/meshd.postrm", "purge")
+    assert rosa.sh("ls -d /run/log/journal/1234* /var/log/journal/1234*").split() == [
+        "/run/log/journal/1234",
+        "/var/log/journal/1234",
+    ]
     assert not os.path.exists(rosa.path("/var/lib/meshd"))

@@ -201,6 +201,7 @@ def test_the_mta_works_after_a_purge(debian):
     assert postfix_settings(debian) == settings
     assert "lookup 109" not in debian.sh("ip rule")
     assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y purge meshd")
+    assert debian.sh("find /run/log /var/log -path '*.meshd-relay/*'") == ""
     debian.sh("systemctl restart postfix; echo hola | sendmail root@localhost")
     read_mail = "cat /var/mail/root /var/mail/nobody /root/Maildir/new/*"
     wait_until("the message is delivered", lambda: "hola" in debian.sh(read_mail, check=False))
