@@ -67,6 +67,7 @@ static json_t *exit_object(const struct node_view *node, const struct exit_healt
 
 	set_text(object, "name", exit->name);
 	set_text(object, "state", evidence_state_name(exit->state));
+	set_flag(object, "is_skipped", exit->is_skipped);
 	if (exit->problem != VARIANT_NONE)
 		set_text(object, "problem", finding_variant_names[exit->problem]);
 	if (exit->probe != NULL)

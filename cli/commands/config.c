@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/commands/config_effects.h"
 #include "cli/host/config_edit.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
@@ -214,7 +215,8 @@ static void print_next_step(const char *setting)
 	}
 }
 
-static void report_change(const struct cli *cli, const json_t *old, const json_t *new)
+static void report_change(
+        const struct cli *cli, const struct settings *settings, const json_t *old, const json_t *new)
 {
 	const char *setting = cli->argv[0];
 	unsigned count = print_difference(STYLE_BAD "-", old, new);
@@ -222,8 +224,10 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 	count += print_difference(STYLE_GOOD "+", new, old);
 	if (count == 0)
 		print("%s", _("Nothing to change.\n"));
+	if ((json_array_size(new) > 0 && config_warn_if_unused(cli, settings, setting)) || count == 0)
+		return;
 	/* The ingress must restart to update the port in its routing rule. */
-	else if (strcmp(setting, "home") == 0)
+	if (strcmp(setting, "home") == 0)
 		print("%s", _("To apply the change, run:\n"
 		              "  meshctl service restart ingress\n"));
 	else if (json_array_size(new) > 0 && strcmp(setting, "alert_command") == 0)
@@ -244,31 +248,39 @@ static void report_change(const struct cli *cli, const json_t *old, const json_t
 		print_next_step(setting);
 }
 
-/* Returns the queue lifetime in days that the edited files would set, or 0 if they are invalid. */
-static unsigned queue_lifetime_of(const struct edit *edit)
+/* Parses the files as edited so far. Returns false if they are invalid. Always call config_fini(). */
+static bool parse_edit(const struct edit *edit, struct config *config)
 {
-	struct config config;
 	struct config_error error;
-	bool is_valid = config_parse((const char *const *)edit->texts, &config, &error) == RESULT_OK;
-	unsigned days = is_valid ? config.queue_lifetime_days : 0;
 
-	config_fini(&config);
-	return days;
+	return config_parse((const char *const *)edit->texts, config, &error) == RESULT_OK;
 }
 
-/* Prompts if the edit lowers the queue lifetime below `old_days`. Returns true to proceed. */
-static bool confirm_lifetime(const struct edit *edit, unsigned old_days)
+/* Makes and saves the change, and reports its effects. */
+static enum exit_status change_setting(struct edit *edit, change_fn *change, const char *line)
 {
-	unsigned days = queue_lifetime_of(edit);
+	const struct cli *cli = edit->cli;
+	json_t *old = find_lines(edit->texts[FILE_CONF], cli->argv[0]);
+	struct config before, after;
+	bool was_valid = parse_edit(edit, &before);
+	bool is_changed = change(edit, line, old);
+	bool can_compare = parse_edit(edit, &after) && was_valid;
+	enum exit_status status = EXIT_FAILED;
 
-	if (days == 0 || days >= old_days)
-		return true;
-	print(_("This lowers the queue lifetime from %u to %u days, even for mail that is already queued.\n"
-	        "Older messages will bounce if their next delivery attempt fails. To see their age, run:\n"
-	        "  meshctl queue\n"),
-	        old_days, days);
-	return cli_option(edit->cli, "--yes") != NULL ||
-	       confirm(_("Lower the queue lifetime?"), _("To go ahead anyway, add --yes."));
+	if (is_changed && (!can_compare || config_confirm_change(cli, &before, &after)))
+		status = edit_save(edit);
+	if (status == EXIT_OK) {
+		json_t *new = find_lines(edit->texts[FILE_CONF], cli->argv[0]);
+
+		report_change(cli, &after.settings, old, new);
+		if (can_compare)
+			config_print_losses(&before, &after);
+		json_decref(new);
+	}
+	config_fini(&before);
+	config_fini(&after);
+	json_decref(old);
+	return status;
 }
 
 static enum exit_status apply(struct cli *cli, change_fn *change)
@@ -279,20 +291,8 @@ static enum exit_status apply(struct cli *cli, change_fn *change)
 
 	if (!read_line(cli, line))
 		return EXIT_USAGE;
-	if (edit_open_unchecked(&edit, cli)) {
-		json_t *old = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
-		unsigned old_lifetime_days = queue_lifetime_of(&edit);
-
-		if (change(&edit, line, old) && confirm_lifetime(&edit, old_lifetime_days))
-			status = edit_save(&edit);
-		if (status == EXIT_OK) {
-			json_t *new = find_lines(edit.texts[FILE_CONF], cli->argv[0]);
-
-			report_change(cli, old, new);
-			json_decref(new);
-		}
-		json_decref(old);
-	}
+	if (edit_open_unchecked(&edit, cli))
+		status = change_setting(&edit, change, line);
 	edit_fini(&edit);
 	/* Apply a new lifetime now, or mail could expire before the periodic relay-config run. */
 	if (status == EXIT_OK && strcmp(cli->argv[0], "queue_lifetime") == 0)

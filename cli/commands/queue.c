@@ -211,7 +211,18 @@ static enum exit_status release(const struct cli *cli, char *name)
 	return EXIT_OK;
 }
 
-/* Prints and frees `summary`, then lists unresponsive relays. Fails if the local queue was not listed. */
+/* Returns a summary entry that stands for the unknown contents of a relay's queue. */
+static json_t *unanswered_entry_new(const json_t *queue)
+{
+	return json_pack("{s:s, s:O?, s:i, s:i, s:i, s:b, s:b, s:s}", "domain", "", "relay",
+	        field_object(queue, "relay"), "count", 0, "size_kib", 0, "oldest_age_s", 0, "on_hold", false,
+	        "is_partial", true, "unanswered", field_text(queue, "state"));
+}
+
+/*
+ * Prints and frees `summary`, then lists unresponsive relays. Fails if the local queue was not listed or,
+ * with --json, if any queue was not: a script may check nothing but the counts.
+ */
 static enum exit_status print_queues(const struct cli *cli, json_t *summary, const json_t *queues)
 {
 	json_t *unanswered = json_array();
@@ -228,7 +239,11 @@ static enum exit_status print_queues(const struct cli *cli, json_t *summary, con
 			json_array_append_new(
 			        unanswered, json_pack("{s:s, s:s}", "relay", field_text(relay, "name"),
 			                            "state", field_text(queue, "state")));
+		if (cli->is_json)
+			json_array_append_new(summary, unanswered_entry_new(queue));
 	}
+	bool is_complete = json_array_size(unanswered) == 0;
+
 	if (is_own_listed || !cli->is_json)
 		query_print(cli, is_own_listed ? render_queue : render_queue_entries, json_incref(summary));
 	if (!cli->is_json)
@@ -238,6 +253,9 @@ static enum exit_status print_queues(const struct cli *cli, json_t *summary, con
 	if (!is_own_listed)
 		return fail("meshctl check", "%s",
 		        _("this relay's queue could not be listed and may contain mail"));
+	if (cli->is_json && !is_complete)
+		return fail(
+		        "meshctl queue", "%s", _("a relay did not list its queue and may hold more mail"));
 	return EXIT_OK;
 }
 

@@ -15,6 +15,9 @@ enum exit_status exit_status_of_state(const char *state);
 /* Returns the exit status for the server's state, warnings and facts, whichever is worst. */
 enum exit_status status_exit_status(const json_t *view);
 
+/* Adds "severity", the headline's verdict. Unlike "state", it covers warnings and outbound mail. */
+void status_add_severity(json_t *view);
+
 /* Returns "OK", "WARNING", "CRITICAL" or "UNKNOWN", translated. */
 const char *severity_word(enum exit_status status);
 

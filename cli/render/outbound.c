@@ -177,6 +177,8 @@ static void add_exit(json_t *paragraphs, const json_t *exit)
 	json_t *lines = add_paragraph(paragraphs, json_sprintf(_("Exit %s"), field_word(exit, "name")),
 	        field_equals(exit, "state", "broken") ? "broken" : "");
 
+	if (field_flag(exit, "is_skipped"))
+		add_sentence(lines, _("Skipped until an SPF check shows that your records allow it."));
 	add_exit_replies(lines, exit);
 	if (report != NULL)
 		add_report(lines, report);

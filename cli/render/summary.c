@@ -98,6 +98,10 @@ static void print_outbound_row(struct summary *summary, const json_t *outbound)
 	const char *state = evidence_word(field_text(outbound, "state"));
 	long long queued = field_integer(outbound, "queued");
 
+	for (size_t i = json_array_size(exits); i-- > 0;) {
+		if (field_flag(json_array_get(exits, i), "is_skipped"))
+			json_array_remove(exits, i);
+	}
 	begin_row(summary, _("Outbound:"));
 	if (json_array_size(exits) > 0 && !field_equals(outbound, "state", "broken"))
 		/* TRANSLATORS: for example, "OK, via ana, paz". */
@@ -121,7 +125,8 @@ static bool is_queue_known(const json_t *view)
 {
 	const json_t *warnings = json_object_get(view, "warnings");
 
-	return find_by_field(warnings, "code", "queue_listing_failed") == NULL &&
+	return json_object_get(view, "queue_listed_age_s") != NULL &&
+	       find_by_field(warnings, "code", "queue_listing_failed") == NULL &&
 	       find_by_field(warnings, "code", "relay_mta_down") == NULL;
 }
 
@@ -147,7 +152,8 @@ static void print_relaying_row(struct summary *summary, const json_t *view)
 	else if (json_array_size(serves) == 0 && field_equals(view, "state", "relaying"))
 		fputs(_(" (waiting for a friend's MX record)"), out);
 	else if (json_array_size(serves) > 0 && is_queue_known(view))
-		fputs(_(" (queue empty)"), out);
+		fprintf(out, _(" (queue was empty %s)"),
+		        ago_label(field_integer(view, "queue_listed_age_s")).text);
 }
 
 static void print_exit_row(struct summary *summary, const json_t *exit)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/render/headline.h"
 #include "cli/render/text.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
@@ -29,6 +30,7 @@ enum subject {
 };
 
 static const char *const evidence_states[] = {"verified", "untested", "broken", NULL};
+static const char *const severities[] = {"ok", "warning", "critical", NULL};
 static const char *const current_state_only[] = {NULL};
 
 static const struct metric {
@@ -44,6 +46,7 @@ static const struct metric {
 	const char *help;
 } metrics[] = {
         {SERVER, "state", "state", current_state_only, "Overall status."},
+        {SERVER, "severity", "severity", severities, "Verdict on all mail, including outbound mail."},
         {SERVER, "members", "member_count", NULL, "Known members, including this server."},
         {SERVER, "name_servers", "name_server_count", NULL, "Responding name servers in the pool."},
         {SERVER, "friends", "friend_count", NULL, "Friends in the friends file."},
@@ -55,6 +58,8 @@ static const struct metric {
         {SERVER, "queued_messages", "queued_messages", NULL, "Messages queued here for friends."},
         {SERVER, "queued_oldest_age_seconds", "queued_oldest_age_s", NULL,
                 "Age of the oldest message queued here for friends."},
+        {SERVER, "queue_listed_age_seconds", "queue_listed_age_s", NULL,
+                "Time since this relay's queue was last counted."},
         {SERVER, "queued_outbound_recipients", "queued_outbound", NULL,
                 "Recipients of outbound mail deferred or held in this relay's queue."},
         {SERVER, "smarthost_waiting_messages", "outbound.queued", NULL,
@@ -125,6 +130,7 @@ static const struct metric {
                 "Time since the last outbound deferral."},
 
         {EXIT, "exit_state", "state", evidence_states, "Whether the exit is accepting this server's mail."},
+        {EXIT, "exit_skipped", "is_skipped", NULL, "1 if the exit gets no mail because of SPF."},
         {EXIT, "exit_probe_accepted", "probe.is_accepted", NULL, "1 if the exit accepted the last probe."},
         {EXIT, "exit_probe_age_seconds", "probe.age_s", NULL, "Time since the exit was last probed."},
         {EXIT, "exit_message_accepted", "last_message.is_accepted", NULL,
@@ -229,6 +235,7 @@ static void collect_series(json_t *series[SUBJECTS], const json_t *answers)
 	json_t *entry;
 	size_t i;
 
+	status_add_severity(status);
 	add_series(series[SERVER], status, (const char *const[]){NULL});
 	json_array_foreach(json_object_get(status, "domains"), i, entry)
 		add_domain(series, entry);

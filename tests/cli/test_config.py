@@ -17,6 +17,7 @@ def test_set_shows_what_it_replaces_and_keeps_the_comment(server):
 
 
 def test_dns_command_needs_a_path_and_names_the_next_step(server):
+    server.append("domains", "luz.example\n")
     assert "  meshctl dns\n" in server.ok("config", "set", "dns_command", "/bin/update ns1.example")
     assert "without shell syntax" in server.refuses("config", "set", "dns_command", "update")
     assert "dns_command /bin/update ns1.example\n" in server.read("meshd.conf")
@@ -34,7 +35,7 @@ def test_stores_unicode_domains_in_ascii(server, line):
 
 def test_alert_address_may_have_upper_case_or_be_none(server):
     assert "test alert to Me@Other.EXAMPLE" in server.ok("config", "set", "alert_to", "Me@Other.EXAMPLE")
-    assert server.ok("config", "set", "alert_to", "none").endswith("+ alert_to none\n")
+    assert "+ alert_to none\nThis server will no longer" in server.ok("config", "set", "alert_to", "none")
     assert "postmaster" not in server.ok("domain", "add", "first.example")
     assert "own domain first.example" in server.refuses("config", "set", "alert_to", "Me@FIRST.example")
 

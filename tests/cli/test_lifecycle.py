@@ -9,7 +9,7 @@ import pytest
 def test_only_a_relay_can_drain(server):
     assert "is not a relay" in server.fails("drain")
     assert "drain" not in server.read("meshd.conf")
-    server.ok("drain", "off")
+    assert "is not a relay" in server.ok("drain", "off")
 
 
 def test_drain_is_switched_on_and_off(server):
@@ -18,6 +18,18 @@ def test_drain_is_switched_on_and_off(server):
     assert "\ndrain yes\n" in server.read("meshd.conf")
     server.ok("drain", "off")
     assert "drain" not in server.read("meshd.conf")
+    assert server.ok("drain", "off") == "Nothing to change.\n"
+
+
+def test_an_exit_asks_before_leaving(server):
+    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\noutbound_limit 9\n")
+    before = server.snapshot()
+    for answer in ("", "n\n"):
+        assert "stop accepting outbound mail" in server.fails("leave", stdin=answer)
+        assert server.snapshot() == before
+    server.ok("leave", "--yes")
+    assert "\ndrain yes\n" in server.read("meshd.conf")
+    assert "stop accepting outbound mail" not in server.ok("leave")
 
 
 def test_leave_stops_relaying_and_lists_the_remaining_steps(server):

@@ -194,6 +194,16 @@ def test_deletes_many_ids_and_damaged_envelopes(server, varied):
     assert not list(varied.glob("*/*"))
 
 
+def test_shortening_the_retention_period_asks_first(server, varied):
+    assert "more than 30 days old" in server.fails("config", "set", "quarantine", "30", "100")
+    assert "quarantine" not in server.read("meshd.conf")
+    server.ok("config", "set", "--yes", "quarantine", "30", "100")
+    for harmless in ("30 50", "60 50", "forever 50"):
+        server.ok("config", "set", "quarantine", *harmless.split())
+    server.ok("quarantine", "delete", "--all", "--yes")
+    server.ok("config", "set", "quarantine", "1", "50")
+
+
 def test_backup_counts_the_messages_that_it_leaves_out(server, varied):
     assert "leaves out 5 quarantined messages" in server.ok("backup", server.prefix / "first.tar")
     assert server.json(f"backup {server.prefix}/second.tar") == {}

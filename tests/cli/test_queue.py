@@ -75,7 +75,7 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         ]
         + [counted("luz.example", relay, 6) for relay in (ANA, ROSA, offline)],
     )
-    entries = json.loads(server.ok("--json", "queue"))
+    entries = server.json("queue list")
     assert daemon.calls() == [["ask-queues"], ["queue-answers", "7"], ["queue"]]
     fields = ("domain", "relay", "count", "oldest_age_s", "on_hold")
     assert [(*map(entry.get, fields), len(entry.get("messages", ()))) for entry in entries] == [
@@ -84,8 +84,9 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         ("luz.example", ROSA, 6, 9, False, 1),
         ("luz.example", offline, 6, 9, False, 0),
         ("new?.example", ROSA, 1, 30, False, 1),
+        ("", offline, 0, 0, False, 0),
     ]
-    assert [entry["domain"] for entry in entries if entry.get("is_partial")] == ["new?.example"]
+    assert [entry["domain"] for entry in entries if entry.get("is_partial")] == ["new?.example", ""]
 
 
 @pytest.mark.parametrize("failed, status", [(SELF, 1), (ANA, 0)])
@@ -99,6 +100,15 @@ def test_failed_listing_is_not_an_empty_queue(server, daemon, failed, status):
         assert server.json("queue") == {"error": {"code": "failed"}}
     else:
         assert "ana cannot list its queue" in output
+
+
+@pytest.mark.parametrize("state", ["listed", "not_connected", "failed"])
+def test_json_is_empty_only_if_every_relay_answered(server, daemon, state):
+    daemon.answer_to("ask-queues", {"id": 7, "queues": [listing(ANA, state=state), listing(ROSA)]})
+    daemon.answer_to("queue", [])
+    unknown = [(entry["relay"], entry["unanswered"]) for entry in server.json("queue list")]
+    assert unknown == ([] if state == "listed" else [(ANA, state)])
+    assert server.run("--json", "queue")[0] == len(unknown)
 
 
 def test_member_name_expands_to_its_valid_routed_domains(server, daemon, driver):

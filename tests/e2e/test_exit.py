@@ -200,7 +200,7 @@ def test_never_falls_back_to_ipv6_and_reports_stuck_mail(community):
     community.external.run("nft", REFUSE)
     community.set_zone("far.example", f"@ MX 10 mail\nmail A 203.0.113.5\nmail AAAA {EXTERNAL6}")
     send(community, "x@far.example", "stuck")
-    assert "queue empty" not in community.wait_for_output("ana", "meshctl check", "(1 message stuck)")
+    assert "queue was empty" not in community.wait_for_output("ana", "meshctl check", "(1 message stuck)")
     community.wait_for_details("ana", "luz has 1 message stuck here")
     # A listing may have caught an inbound message in transit, but the stuck one must never count.
     wait_until(

@@ -63,6 +63,27 @@ def test_a_state_has_one_series_for_each_value(site):
         assert f'meshd_relay_state{{net="libre",relay="paz",state="{state}"}} {value}' in lines
 
 
+@pytest.mark.parametrize("severity", ["ok", "warning"])
+def test_severity_covers_outbound_mail_while_inbound_mail_arrives(site, severity):
+    stuck = {"code": "outbound_stuck", "needs_action": True}
+    site.status.update(state="mail_arrives", warnings=[] if severity == "ok" else [stuck])
+    assert f'meshd_severity{{net="libre",state="{severity}"}} 1' in site.request("/metrics").text
+    status = sandbox.run(*site.meshctl, "--json", "status", check=False).stdout
+    assert json.loads(status)["severity"] == severity
+
+
+def test_a_skipped_exit_is_not_shown_as_in_use(site):
+    def screen(command):
+        return sandbox.run(*site.meshctl, command, check=False).stdout
+
+    site.status.update(state="mail_arrives", cause=None, domains=[], warnings=[])
+    site.status["outbound"]["state"] = "verified"
+    assert "OK, via ana" in screen("status") and "Skipped until" not in screen("why")
+    site.status["outbound"]["exits"][0]["is_skipped"] = True
+    assert "OK, via ana" not in screen("status") and "Skipped until" in screen("why")
+    assert 'meshd_exit_skipped{net="libre",exit="ana"} 1' in screen("metrics")
+
+
 def test_every_metric_has_a_sample(site):
     text = site.request("/metrics").text
     assert set(re.findall(r"^(\w+)\{", text, re.M)) == metric_names(text)

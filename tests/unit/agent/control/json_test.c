@@ -434,7 +434,7 @@ static void signed_pool_reports_records_and_days_left(void **state)
 /* --- Outbound mail --- */
 
 static struct {
-	bool is_refused, is_unlisted, do_jobs_fail;
+	bool is_refused, is_unlisted, is_rejected, do_jobs_fail;
 	enum exit_port port;
 	enum exit_names names;
 	unsigned probes;
@@ -458,6 +458,7 @@ static void answer_for_exits(enum node_index node, struct job_result *result)
 	result->spf = (struct spf_result){.count = 1};
 	result->spf.senders[0].address = cluster.nodes[EVA].settings.public4;
 	result->spf.senders[0].is_listed = !exit_world.is_unlisted;
+	result->spf.senders[0].is_rejected = exit_world.is_rejected;
 	snprintf(result->spf.wanted, sizeof result->spf.wanted, "%s", exit_world.is_unlisted ? "v=spf1" : "");
 	if (exit_world.do_jobs_fail)
 		job_result_fail(result, JOB_ERROR_SPAWN, text_reason("No memory"));
@@ -522,6 +523,17 @@ static void outbound_is_verified_only_after_sending_a_message(void **state)
 	expect_outbound("outbound_stuck/deferred 3", "{'state': 'broken'}");
 	port->failed_login_s = port->sent_s;
 	expect_outbound("outbound_stuck/login 3", "{'state': 'broken'}");
+}
+
+static void status_shows_a_skipped_exit(void **state)
+{
+	(void)state;
+	set_up_outbound();
+	expect(LUZ, "status", "[]", "{'outbound': {'exits': [{'is_skipped': false}]}}");
+	exit_world.is_unlisted = exit_world.is_rejected = true;
+	cluster_run(2 * 3600);
+	expect(LUZ, "status", "[]", "{'outbound': {'state': 'broken', 'exits': [{'is_skipped': true}]}}");
+	expect(EVA, "status", "[]", "{'queue_listed_age_s': '*'}");
 }
 
 static void outbound_alerts_are_resolved_only_by_new_evidence(void **state)
@@ -666,6 +678,7 @@ static void an_absent_relay_and_exit_is_one_problem_and_one_alert(void **state)
 
 UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(outbound_is_verified_only_after_sending_a_message),
+        CLUSTER_TEST(status_shows_a_skipped_exit),
         CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
         CLUSTER_TEST(outbound_fails_if_any_component_fails), CLUSTER_TEST(one_working_exit_is_enough),
         CLUSTER_TEST(only_lasting_policy_deferrals_and_held_mail_raise_an_alert),
