@@ -32,6 +32,12 @@ void outbound_backlog_run(struct outbound_backlog *backlog, struct context *ctx,
 uint64_t outbound_backlog_stuck(
         const struct outbound_backlog *backlog, const struct context *ctx, const struct queue_monitor *queue);
 
+/*
+ * Returns true if the last attempt to mail an alert failed before an exit was answering, as after a restore.
+ * outbound_backlog_run() repeats the attempt as soon as one answers.
+ */
+bool outbound_backlog_delayed_alert(const struct outbound_backlog *backlog, const struct context *ctx);
+
 /* The hooks for JOB_HOME_FLUSH; see struct task_hooks. */
 bool outbound_backlog_prepare(struct outbound_backlog *backlog);
 bool outbound_backlog_on_result(

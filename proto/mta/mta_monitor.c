@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/mta/mta_monitor.h"
 
+#include "proto/task.h"
+
 void mta_monitor_restore(struct mta_monitor *mta, const struct card *last)
 {
 	if (last->mx_pins.count > 0)
@@ -35,6 +37,9 @@ static void set_mta_state(struct mta_monitor *mta, struct context *ctx, bool is_
 	mta->is_up = is_up;
 	mta->since_ms = ctx->now.mono_ms;
 	mta->generation++;
+	/* A relay that starts has just created or repaired the directory for its tables. */
+	if (is_up && task_get(ctx, JOB_ROUTE_MAPS, NO_SUBJECT)->failures > 0)
+		task_refresh(ctx, JOB_ROUTE_MAPS, NO_SUBJECT);
 	context_event(
 	        ctx, &(struct event){.code = is_up ? EVENT_MTA_UP : EVENT_MTA_DOWN, .reason = mta->reason});
 }

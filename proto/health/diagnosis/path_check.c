@@ -93,13 +93,19 @@ static struct finding diagnose_offers(const struct path *path)
 	return plain_finding(FINDING_NO_RELAY_OFFERED);
 }
 
-/* Without a pool, at least one relay must be eligible for a static MX. */
+/*
+ * Without a pool, at least one relay must be eligible for a static MX. A draining relay that is already in
+ * DNS will do, since it keeps carrying mail until another relay replaces it.
+ */
 static struct finding diagnose_suitability(const struct path *path)
 {
 	if (!path->uses_no_pool)
 		return plain_finding(FINDING_NONE);
 	for (unsigned i = 0; i < path->serving_count; i++) {
-		if (static_mx_is_eligible(&path->serving[i]))
+		const struct relay_health *health = &path->serving[i];
+
+		if (static_mx_is_eligible(health) ||
+		        (health->is_in_dns && !health->relay->card.has_dynamic_address))
 			return plain_finding(FINDING_NONE);
 	}
 	return finding_with_detail(plain_finding(FINDING_NO_RELAY_OFFERED), "none_fixed");

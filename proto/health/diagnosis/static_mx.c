@@ -352,6 +352,17 @@ static struct finding find_mismatch(const struct comparison *comparison, const s
 	return finding_make(FINDING_NONE, NULL, NULL);
 }
 
+/* Returns true if another domain has the same warning. `meshctl dns` lists the records for all of them. */
+static bool is_repeated(const struct warning_scan *scan, const struct finding *finding)
+{
+	for (unsigned i = 0; i < scan->count && finding->code == FINDING_MX_ADDRESSES_WRONG; i++) {
+		if (scan->list[i].code == finding->code &&
+		        address_compare(&scan->list[i].address, &finding->address) == 0)
+			return true;
+	}
+	return false;
+}
+
 void static_mx_warnings_add(struct warning_scan *scan)
 {
 	const struct domain_auditor *auditor = scan->inputs->auditor;
@@ -374,7 +385,7 @@ void static_mx_warnings_add(struct warning_scan *scan)
 			finding.preference = host->preference;
 			finding_set_name(finding.host, host->name);
 			finding_set_name(finding.domain, auditor->list[i].domain);
-			if (finding.code != FINDING_NONE)
+			if (finding.code != FINDING_NONE && !is_repeated(scan, &finding))
 				warning_put(scan, finding);
 		}
 	}

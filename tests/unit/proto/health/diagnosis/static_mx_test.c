@@ -230,7 +230,26 @@ static void warns_about_missing_or_draining_relay(void **state)
 	assert_int_equal(cluster_view(LUZ).mx_address_count, 1);
 	cluster.nodes[ANA].settings.drain = true;
 	cluster_configure(ANA);
+	expect("ok"); /* they carry the mail until another relay replaces them */
+	assert_null(cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG));
+	set_addresses(0);
 	expect("no_relay_offered/none_fixed");
+}
+
+static void warns_once_about_an_address_that_several_domains_lack(void **state)
+{
+	static struct domain_name domains[] = {{"luz.test"}, {"tienda.test"}};
+	const char *text;
+
+	(void)state;
+	cluster.nodes[LUZ].settings.domains = domains;
+	cluster.nodes[LUZ].settings.domain_count = ARRAY_COUNT(domains);
+	cluster_configure(LUZ);
+	set_addresses(1 << ANA);
+	cluster_wait(600);
+	expect_warning("mx_addresses_wrong/missing", EVA);
+	text = strstr(cluster_warnings_text(LUZ), "mx_addresses_wrong");
+	assert_null(strstr(text + 1, "mx_addresses_wrong"));
 }
 
 static void friend_probe_verifies_local_relay(void **state)
@@ -525,6 +544,7 @@ UNIT_MAIN(STATIC_TEST(a_bouncing_relay_is_not_ok_once_its_link_is_down),
         STATIC_TEST(ordinary_16_letter_label_is_not_a_member), STATIC_TEST(fails_on_non_relay_address),
         STATIC_TEST(diagnoses_missing_final_dot), STATIC_TEST(relay_with_backlog_is_not_removable),
         STATIC_TEST(fails_while_mx_lists_bouncing_relay), STATIC_TEST(warns_about_missing_or_draining_relay),
+        STATIC_TEST(warns_once_about_an_address_that_several_domains_lack),
         STATIC_TEST(friend_probe_verifies_local_relay),
         STATIC_TEST(warning_names_the_listed_address_of_a_silent_relay),
         STATIC_TEST(mta_sts_holds_back_the_mx_and_dane_does_not),

@@ -427,6 +427,34 @@ static void relay_that_defers_for_lack_of_tables_has_one_problem(void **state)
 	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
 }
 
+static void a_new_relay_is_not_blamed_for_its_earlier_lack_of_tables(void **state)
+{
+	(void)state;
+	cluster.tamper = fail_job;
+	failing_job = JOB_ROUTE_MAPS;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster_reboot(EVA);
+	cluster_wait(600);
+	failing_job = JOBS;
+	cluster.nodes[EVA].mta_is_down = false;
+	for (unsigned waited_s = 0; waited_s < 90; waited_s++) {
+		cluster_wait(1);
+		assert_null(cluster_warning(EVA, FINDING_STATE_NOT_WRITABLE));
+	}
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+}
+
+static void a_relay_that_restarts_with_meshd_is_soon_retested(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].mta_is_down = true;
+	cluster_reboot(EVA);
+	cluster_wait(1);
+	cluster.nodes[EVA].mta_is_down = false;
+	cluster_wait(5);
+	assert_null(cluster_warning(EVA, FINDING_RELAY_MTA_DOWN));
+}
+
 static void reports_failed_job_with_reason(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -833,6 +861,8 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(friend_request_keeps_headline_and_clears_with_sender),
         CLUSTER_TEST(reports_vpn_address_mismatch_with_friends_file),
         CLUSTER_TEST(reports_single_path_to_publishers), CLUSTER_TEST(reports_silent_publisher),
+        CLUSTER_TEST(a_new_relay_is_not_blamed_for_its_earlier_lack_of_tables),
+        CLUSTER_TEST(a_relay_that_restarts_with_meshd_is_soon_retested),
         CLUSTER_TEST(reports_failed_job_with_reason),
         CLUSTER_TEST(relay_that_defers_for_lack_of_tables_has_one_problem),
         CLUSTER_TEST(offline_diagnosis_suppresses_warnings),
