@@ -129,7 +129,8 @@ static void add_ptr_and_helo(json_t *lines, const json_t *report)
 	json_t *text;
 
 	if (field_equals(report, "names", "ok"))
-		text = json_sprintf(_("Sends from %s. The PTR record and HELO name are correct."), address);
+		text = json_sprintf(
+		        _("Sends from %s. The PTR name and HELO name resolve to that address."), address);
 	else if (field_equals(report, "names", "no_ptr"))
 		text = json_sprintf(
 		        _("%s has no PTR record, so many servers will reject its mail."), address);

@@ -34,6 +34,7 @@ enum {
 
 struct relay {
 	const json_t *entry;               /* the relay's item in "relay_paths" of `status` */
+	const char *state;                 /* as shown, which may differ from the entry's */
 	long long messages[WEEK_DAYS];     /* oldest day first; today is the last */
 	long long canary_hours[WEEK_DAYS]; /* bit N: a canary arrived in hour N of that day */
 	double total;                      /* messages in the week */
@@ -69,6 +70,12 @@ static void add_days(struct week *week, struct relay *relay)
 	week->total += relay->total;
 }
 
+/* While this server is offline, every test fails, and the results say nothing about the relays. */
+static bool is_offline(const json_t *status)
+{
+	return field_equals(field_object(status, "cause"), "code", "offline");
+}
+
 static struct week read_week(const json_t *status)
 {
 	const json_t *entries = json_object_get(status, "relay_paths");
@@ -79,6 +86,7 @@ static struct week read_week(const json_t *status)
 		struct relay *relay = &week.relays[week.relay_count];
 
 		relay->entry = json_array_get(entries, week.relay_count++);
+		relay->state = is_offline(status) ? "untested" : field_text(relay->entry, "state");
 		add_days(&week, relay);
 	}
 	for (unsigned i = 0; i < week.relay_count; i++)
@@ -89,7 +97,7 @@ static struct week read_week(const json_t *status)
 
 static const char *relay_tone(const struct relay *relay)
 {
-	return state_tone(field_text(relay->entry, "state"));
+	return state_tone(relay->state);
 }
 
 /* --- The mail path --- */
@@ -141,7 +149,7 @@ static void write_bands(FILE *out, const struct week *week, int end_x, bool is_c
 static void write_relay_box(FILE *out, const struct week *week, const struct relay *relay)
 {
 	html(out, "<li class='%s'><b>%s</b><span class='state'>%s", relay_tone(relay),
-	        member_label(relay->entry).text, evidence_word(field_text(relay->entry, "state")));
+	        member_label(relay->entry).text, evidence_word(relay->state));
 	if (!field_flag(relay->entry, "in_dns"))
 		html(out, ", %s", _("not in DNS"));
 	html(out, "</span>");
@@ -153,7 +161,7 @@ static void write_relay_box(FILE *out, const struct week *week, const struct rel
 /* Returns the CSS class for the mail server's box: the worst "mta" stage state across all domains. */
 static const char *home_tone(const json_t *status)
 {
-	const char *tone = TONE_GOOD;
+	const char *tone = is_offline(status) ? TONE_BAD : TONE_GOOD;
 	const json_t *domain;
 	size_t i;
 
@@ -200,7 +208,7 @@ static void write_flow_diagram(FILE *out, const json_t *status, const struct wee
 	for (unsigned i = 0; i < week->relay_count; i++)
 		write_relay_box(out, week, &week->relays[i]);
 	html(out, "</ul>\n");
-	write_bands(out, week, 100, !home_receives_mail(status));
+	write_bands(out, week, 100, is_offline(status) || !home_receives_mail(status));
 	html(out, "<p class='end %s'><b>%s</b><small>%s</small></p>\n</div>\n", home_tone(status),
 	        field_text(status, "name"), _("your mailboxes"));
 }

@@ -55,6 +55,14 @@ def test_reports_incomplete_check(server, doctor, code, text):
     assert "found no problems" not in server.fails("doctor", status=WARNING)
 
 
+@pytest.mark.parametrize("age_s, expected", [(0, []), (300, ["relay_mta_down"])])
+def test_waits_only_for_a_relay_that_has_just_stopped(daemon, doctor, age_s, expected):
+    down = {"code": "relay_mta_down", "needs_action": True, "age_s": age_s}
+    healthy = {"state": "relaying", "domains": []}
+    daemon.answer_to("status", *[{**healthy, "warnings": [down]}] * 2, healthy)
+    assert codes(doctor("run_check() { :; }")) == expected
+
+
 def test_restored_relay_needs_setup(doctor, tmp_path):
     check, code = "39-restored-relay", f"depth=quick relay=yes relay_config={tmp_path}/relay"
     assert "meshctl setup relay" in doctor(code, check)[1][0]["remedy"]

@@ -107,7 +107,7 @@ def test_a_move_says_when_it_is_remembered(server, daemon):
     daemon.answer_to("confirm-move", {})
     daemon.answer_to("dns", {"dns_records": [{"zone": "luz.example", "name": "luz.example", **record}]})
     assert "remember" not in server.ok("dns", "--move", "all")
-    assert "will remember that luz.example" in server.ok("dns", "--move", "luz.example")
+    assert "remember that luz.example is moving to your relays" in server.ok("dns", "--move", "luz.example")
 
 
 def test_refuses_more_domains_than_fit_in_a_card(server):

@@ -265,6 +265,7 @@ def test_backup_goes_through_a_pipe(server, build):
     line = f'"$0" --prefix {server.prefix} backup - | "$0" --prefix {new.prefix} restore -'
     done = subprocess.run(["sh", "-c", line, build.meshctl], capture_output=True, text=True, check=True)
     assert "impersonate this" in done.stderr and "Backup restored" in done.stdout
+    assert "meshctl setup web" in done.stdout
     assert new.key_line() == server.key_line()
     assert server.json("backup -") == {"error": {"code": "usage"}}
     assert "standard input is not a complete backup" in new.refuses("restore", "-", stdin="")

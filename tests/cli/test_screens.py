@@ -535,9 +535,16 @@ def test_remedy_omits_inapplicable_commands(render, language, code, words, works
 @pytest.mark.parametrize("code", ["relay_not_connected", "relays_not_connected"])
 @pytest.mark.parametrize("is_self", [False, True])
 def test_an_attack_is_mentioned_only_if_another_friend_could_gain(render, code, is_self):
-    relays = [{"name": "other", "state": "verified", "is_self": is_self}]
-    remedy = remedy_of(render, code, finding={"is_removable": True}, relay_paths=relays)
-    assert ("could be cutting" in remedy) != is_self
+    """One lost link is usually a relay that is down, so only `why` raises the suspicion."""
+    example = next(each for each in load("findings") if each["code"] == code)
+    status = status_with({**example, "is_removable": True})
+    status["relay_paths"] = [{"name": "other", "state": "verified", "is_self": is_self}]
+
+    def suspects(command):
+        return "could be cutting" in " ".join(render(command, status).split())
+
+    assert suspects("why") != is_self
+    assert suspects("status") == (code == "relays_not_connected" and not is_self)
 
 
 def test_alert_is_headed_by_the_newest_of_similar_problems(render):

@@ -222,7 +222,9 @@ class TestOneMachine:
         assert "Postfix 3.7 or later" in machine.sh(f"! {line}")
         assert machine.sh("find /etc") == files
         machine.sh(f"sed -i s/3.6.4/3.10.2/ /usr/local/sbin/{program}")
-        assert "Install Postfix" in machine.sh(line.replace("--yes", "--dry-run"), check=False)
+        plan = machine.sh(line.replace("--yes", "--dry-run"), check=False)
+        assert "Receive mail on port 25" in plan
+        assert ("Install Postfix" in plan) == (program != "postconf")
 
     @staticmethod
     def offer_tinc(machine):

@@ -200,7 +200,7 @@ def test_alerts_when_last_outside_message_is_too_old(community, clock):
     community.run("luz", "meshctl config set alert_to none")
     skip_days(community, clock, 2)
     community.wait_for_finding("luz", "relay_unreached")
-    community.wait_for_status("luz", "received outside mail 4d")
+    community.wait_for_details("luz", "received outside mail 4d")
     community.run("luz", "meshctl config unset alert_to")
     clock.skip_with_ingress(11)
     wait_until("the postmaster has it", lambda: postmaster_alerts(community, "relay_unreached"), SECONDS, 1)

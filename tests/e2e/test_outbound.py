@@ -165,7 +165,7 @@ def test_the_screens_show_outbound_mail(community, luz):
     schema.check("trace", luz.sh(f"meshctl --json trace {EXTERNAL_SENDER}"))
     assert "OK, via vps" in luz.sh("meshctl status")
     screen = luz.sh("meshctl why")
-    assert "Last 7 days: 1 message, 0 bounced" in screen and "HELO name are correct" in screen
+    assert "Last 7 days: 1 message, 0 bounced" in screen and "HELO name resolve to" in screen
     assert "Handed over: the exit vps" in luz.sh(f"meshctl trace {EXTERNAL_SENDER}")
     community.wait_for_details("luz", "You have used 1 of 2000 recipients")  # probes do not count
     assert luz.sh("meshctl setup outbound --dry-run") == "No changes are needed.\n"

@@ -24,6 +24,15 @@ def markup(site):
     )
 
 
+def test_an_offline_home_is_drawn_as_failing_instead_of_its_relays(site):
+    site.status.update(state="failing", cause={"code": "offline", "needs_action": True})
+    for relay in site.status["relay_paths"]:
+        relay["state"] = "broken"
+    diagram = site.request("/").text.partition("<div class='path'")[2].partition("</div>")[0]
+    assert set(re.findall(r"<li class='(\w+)'", diagram)) == {"unsure"}
+    assert "<p class='end bad'>" in diagram
+
+
 def test_page_markup(site):
     def add(title):
         pages.append(markup(site))

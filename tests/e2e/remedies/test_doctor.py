@@ -75,6 +75,13 @@ def test_lookup_tables_missing_after_restore(community, operator):
     operator.repair("ana")
 
 
+def test_restarting_the_relay_restores_access_to_its_tables(community):
+    ana = community["ana"]
+    ana.sh("chmod -R o-rwx /var/lib/meshd; meshctl service restart relay")
+    ana.sh(f"runuser -u postfix -- test -r /var/lib/meshd/{NET}/tables/transport.lmdb")
+    community.wait_for_output("ana", "meshctl check", "OK: ")
+
+
 @pytest.mark.remedy("vpn_down")
 def test_unmanaged_vpn_down(luz, operator):
     luz.sh(f"systemctl stop tinc@{NET}; mv {TINC} /etc/tinc/other")
