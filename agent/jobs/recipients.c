@@ -57,9 +57,17 @@ void job_recipients(const struct worker *worker, const struct job_request *reque
 	struct job_request others = {.type = JOB_RECIPIENTS};
 
 	result->recipients = read_operators_file(worker->paths, &request->domains);
-	/* The file might override any of the server's lists, so none of them can be trusted without it. */
-	if (result->recipients.problem != RECIPIENTS_OK)
+	/*
+	 * The file might override any of the server's lists, so none of them can be trusted without it.
+	 * Catch-alls replace the relays' copies, which would otherwise outlast an outage that begins before
+	 * they expire.
+	 */
+	if (result->recipients.problem != RECIPIENTS_OK) {
+		for (unsigned i = 0; i < request->domains.count; i++)
+			recipient_lists_add(
+			        &result->recipients.listed, request->domains.names[i], text_bytes("*\n"));
 		return;
+	}
 	for (unsigned i = 0; i < request->domains.count; i++) {
 		if (recipient_lists_find(&result->recipients.listed, request->domains.names[i]) == NULL)
 			domain_list_add(&others.domains, text_bytes(request->domains.names[i]));

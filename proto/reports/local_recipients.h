@@ -4,7 +4,7 @@
  * (RECIPIENTS, SPEC 8.10). They then know which recipients to accept while our home is down. recipient_maps.c
  * is the relays' side.
  *
- * If the listing fails nothing is sent, and the relays' copies expire. That is intended: with an outdated
+ * If the driver fails nothing is sent, and the relays' copies expire. That is intended: with an outdated
  * list, relays would defer the mail of new users.
  *
  * Task: JOB_RECIPIENTS. Effects: EFFECT_SEND.

@@ -36,6 +36,8 @@ static char ascii_for(uint32_t code)
 		return '\\'; /* valid in a name, but not in an address */
 	if (code == '\t' || code == ':')
 		return ' ';
+	if (code == U'\u2018' || code == U'\u2019')
+		return '\''; /* a word processor's apostrophe */
 	if (code == '"' || unicode_is_invisible(code))
 		return 0;
 	if (code <= '~')
@@ -96,6 +98,9 @@ static bool add_address(struct recipients_reader *reader, char *word)
 	if (local_part_check(local_part, strlen(local_part)) != RESULT_OK)
 		return !text_is_ascii(local_part);
 	domain_list_add(&mentions->local_parts, text_bytes(local_part));
+	/* A spreadsheet marks text with an apostrophe, but a name may also begin with one. */
+	if (local_part[0] == '\'' && local_part[1] != '\0')
+		domain_list_add(&mentions->local_parts, text_bytes(local_part + 1));
 	return true;
 }
 

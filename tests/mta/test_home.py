@@ -38,10 +38,11 @@ class RecipientFileSuite:
     @pytest.mark.parametrize(
         "mode, problem", [(0o600, {"problem": "unreadable"}), (0o644, {"problem": "bad_line", "line": 2})]
     )
-    def test_unusable_file_is_reported_and_gives_no_list(self, mta, mode, problem):
+    def test_unusable_file_is_reported_and_admits_everyone(self, mta, mode, problem):
         write(f"{ETC}/recipients", "luz@mar.test\neva\n", mode=mode)
         result = mta.job("list-recipients", domains=["mar.test", "rosa.test"])
-        assert result["lists"] == [] and problem.items() <= result.items()
+        lists = {each["domain"]: each["local_parts"] for each in result["lists"]}
+        assert lists == {"mar.test": ["*"], "rosa.test": ["*"]} and problem.items() <= result.items()
 
 
 def is_listed(local_part, entries):

@@ -49,6 +49,7 @@ static void ordinary_forms_give_the_same_list_as_a_clean_file(void **state)
 	        "<ana@luz.test> (Ana)\n[eva@luz.test]",
 	        "\"ana@luz.test\"\n'eva@luz.test'",
 	        "“ana@luz.test”\n\"eva\"@luz.test",
+	        "‘ana@luz.test’, ‘eva@luz.test’",
 	        "ana@luz.test.\neva@luz.test\u00a0",
 	        "a\u200bna@luz.test\u200b\n\u202aeva@luz.test\u202c",
 	        "ana@luz.test: marta\nmailto:eva@luz.test",
@@ -72,6 +73,7 @@ static void keeps_punctuation_that_is_part_of_a_name(void **state)
 static void each_domain_that_is_mentioned_gets_a_list(void **state)
 {
 	(void)state;
+	expect("'ana@luz.test, o’neil@luz.test", "@luz.test\n'ana\nana\no'neil\npostmaster\n");
 	expect("# nothing yet\n", "");
 	expect("ana@Ñandú.test, @mar.test",
 	        "@mar.test\n*\npostmaster\n@xn--and-6ma2c.test\nana\npostmaster\n");
@@ -89,8 +91,7 @@ static void a_doubtful_line_is_an_error_that_names_it(void **state)
 {
 	static const char *const lines[] = {"eva", "eva@", "eva @luz.test", "eva@ luz.test",
 	        "eva at luz.test", "luz.test", "info eva@luz.test", "info: eva@luz.test", "eva@luz,test",
-	        "eva@@luz.test", "eva@luz.test/ana@luz.test", "\xe9va@luz.test", "eva@\xf1.test",
-	        "o’neil@luz.test", "'@'"};
+	        "eva@@luz.test", "eva@luz.test/ana@luz.test", "\xe9va@luz.test", "eva@\xf1.test", "'@'"};
 	char text[128];
 
 	(void)state;
