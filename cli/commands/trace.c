@@ -140,6 +140,7 @@ static bool may_hold(const json_t *queue, const json_t *handover)
 {
 	const json_t *listed = json_object_get(queue, "messages");
 	bool is_respelled = !is_printable_ascii(field_text(handover, "recipient"));
+	bool is_rewritten = field_equals(handover, "cause", MESSAGE_REWRITTEN); /* it bounces to postmaster */
 
 	for (size_t i = 0; i < json_array_size(listed); i++) {
 		const json_t *queued = json_array_get(listed, i);
@@ -147,7 +148,8 @@ static bool may_hold(const json_t *queue, const json_t *handover)
 		if (is_respelled && field_equals(queued, "id", field_text(handover, "queue_id")))
 			return true;
 		if (field_equals(queued, "sender", "") &&
-		        strcasecmp(field_text(queued, "recipient"), field_text(handover, "sender")) == 0)
+		        (is_rewritten || strcasecmp(field_text(queued, "recipient"),
+		                                 field_text(handover, "sender")) == 0))
 			return true;
 	}
 	return false;

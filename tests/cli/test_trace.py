@@ -205,6 +205,7 @@ def test_a_bounce_belongs_to_the_message_with_its_queue_id(search):
         ({}, {"state": "not_connected"}),
         ({}, {"total": 101}),
         ({}, {"queued": [{**QUEUED, "id": "Q2", "recipient": SENT["sender"]}]}),  # its bounce may be waiting
+        ({"cause": "rewritten"}, {"queued": [{**QUEUED, "id": "Q2", "recipient": "postmaster@luz.example"}]}),
     ],
 )
 def test_says_when_the_fate_of_outbound_mail_is_not_known(search, change, queue):
