@@ -275,8 +275,8 @@ struct lookup_tables lookup_tables_derive(
 	}
 	for (unsigned i = 0; i < routes->count; i++) {
 		is_accepted[i] = add_transport(&tables.transport, &hops, &routes->list[i]);
-		if (is_accepted[i])
-			add_entry(&tables.relay_domains, routes->list[i].domain, "relayed");
+		add_entry(
+		        &tables.relay_domains, routes->list[i].domain, is_accepted[i] ? "relayed" : "closed");
 	}
 	add_probes(&tables.probe, routes);
 	sort_table(&tables.transport);

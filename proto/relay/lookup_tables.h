@@ -32,7 +32,7 @@ struct lookup_table {
 };
 
 struct lookup_tables {
-	struct lookup_table relay_domains; /* the domains for which new mail is accepted */
+	struct lookup_table relay_domains; /* DOMAIN relayed, or DOMAIN closed if it accepts no new mail */
 	/* DOMAIN mesh:[ADDRESS]:PORT, and the TLS policy: [ADDRESS]:PORT fingerprint match=... */
 	struct lookup_table transport;
 	struct lookup_table probe; /* the reply to the reachability probe (SPEC 11.2) */

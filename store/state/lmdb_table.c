@@ -33,11 +33,19 @@ static MDB_val value_of(const char *text)
 	return (MDB_val){.mv_size = strlen(text) + 1, .mv_data = unconst(text)};
 }
 
-static bool is_wanted(const struct lookup_table *wanted, MDB_val key)
+static bool values_equal(MDB_val a, MDB_val b)
 {
-	return strnlen(key.mv_data, key.mv_size) + 1 == key.mv_size &&
-	       sorted_find(wanted->entries, wanted->count, sizeof *wanted->entries, key.mv_data,
-	               by_name_at) != NULL;
+	return bytes_equal(bytes_of(a.mv_data, a.mv_size), bytes_of(b.mv_data, b.mv_size));
+}
+
+static bool is_wanted(const struct lookup_table *wanted, MDB_val key, MDB_val value)
+{
+	if (strnlen(key.mv_data, key.mv_size) + 1 != key.mv_size)
+		return false;
+	const struct lookup_entry *entry =
+	        sorted_find(wanted->entries, wanted->count, sizeof *wanted->entries, key.mv_data, by_name_at);
+
+	return entry != NULL && values_equal(value, value_of(entry->value));
 }
 
 /* This and the next three functions return 0, an errno or a negative LMDB code. */
@@ -51,7 +59,7 @@ static int delete_unwanted(MDB_txn *txn, MDB_dbi dbi, const struct lookup_table 
 		/* A damaged index can hide a key from Postfix's lookups although a scan finds it. */
 		if (mdb_get(txn, dbi, &key, &value) != 0)
 			return MDB_CORRUPTED;
-		if (!is_wanted(wanted, key))
+		if (!is_wanted(wanted, key, value))
 			error = mdb_cursor_del(cursor, 0);
 	}
 	return error == MDB_NOTFOUND ? 0 : error;
@@ -65,8 +73,7 @@ static int put_changed(MDB_txn *txn, MDB_dbi dbi, const struct lookup_table *wan
 		MDB_val key = value_of(wanted->entries[i].key), value = value_of(wanted->entries[i].value),
 		        old;
 
-		if (mdb_get(txn, dbi, &key, &old) != 0 || !bytes_equal(bytes_of(old.mv_data, old.mv_size),
-		                                                  bytes_of(value.mv_data, value.mv_size)))
+		if (mdb_get(txn, dbi, &key, &old) != 0 || !values_equal(old, value))
 			error = mdb_put(txn, dbi, &key, &value, 0);
 	}
 	return error;

@@ -10,7 +10,7 @@
 #include "proto/relay/lookup_tables.h"
 
 enum table_change {
-	TABLE_REMOVE_ONLY, /* delete the keys that are not wanted, but add and change none */
+	TABLE_REMOVE_ONLY, /* delete the entries that are unwanted or outdated, but add none */
 	TABLE_MATCH,
 };
 

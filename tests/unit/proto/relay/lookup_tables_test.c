@@ -156,7 +156,7 @@ static void state_decides_which_tables_list_a_route(void **state)
 	derive("a.test active" HOP "," CD " 5\nb.test over-quota" OTHER_HOP "\nc.test expired" OTHER_HOP
 	       "\nd.test on-hold\n",
 	        "");
-	assert_table(&tables.relay_domains, "a.test relayed\nb.test relayed\n");
+	assert_table(&tables.relay_domains, "a.test relayed\nb.test relayed\nc.test closed\nd.test closed\n");
 	assert_table(&tables.transport,
 	        "[10.66.0.21]:25 fingerprint match=" AB_POLICY "|" CD_POLICY "\n"
 	        "[fd00::5]:2525 fingerprint match=" CD_POLICY "\n"
@@ -174,7 +174,7 @@ static void conflicting_pins_defer_only_the_routes_to_that_port(void **state)
 	derive("1.test active 10.66.0.21 26 " CD "\na.test active" HOP "\nb.test expired" HOP "," CD
 	       "\nc.test active" HOP "\n",
 	        "@a.test\nana\n");
-	assert_table(&tables.relay_domains, "1.test relayed\n");
+	assert_table(&tables.relay_domains, "1.test relayed\na.test closed\nb.test closed\nc.test closed\n");
 	assert_table(&tables.transport, "1.test mesh:[10.66.0.21]:26\n"
 	                                "[10.66.0.21]:26 fingerprint match=" CD_POLICY "\n"
 	                                "a.test " CONFLICT "\nb.test " CONFLICT "\nc.test " CONFLICT "\n");
