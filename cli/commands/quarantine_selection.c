@@ -14,6 +14,18 @@ enum { ID_PART_MIN = 4 };
 
 /* --- By recipient, sender and age --- */
 
+/* Refuses an age in minutes: "6m" may be meant as months, and would select nearly everything for deletion. */
+static bool read_minimum_age(const char *typed, time_t *out)
+{
+	if (!read_time(typed, out))
+		return false;
+	if (typed[strlen(typed) - 1] != 'm')
+		return true;
+	fail_as(ERROR_INVALID_VALUE, "",
+	        _("\"%s\" could mean minutes or months; use a format like 2h or 180d"), typed);
+	return false;
+}
+
 bool quarantine_filter_read(const struct cli *cli, struct quarantine_filter *out)
 {
 	const char *to = cli_option(cli, "--to"), *from = cli_option(cli, "--from");
@@ -28,7 +40,7 @@ bool quarantine_filter_read(const struct cli *cli, struct quarantine_filter *out
 		return false;
 	return (to == NULL || queue_read_address(to, out->to)) &&
 	       (since == NULL || read_time(since, &out->since)) &&
-	       (before == NULL || read_time(before, &out->before));
+	       (before == NULL || read_minimum_age(before, &out->before));
 }
 
 static bool matches_address(const char *wanted, const char *address)

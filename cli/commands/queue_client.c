@@ -33,6 +33,8 @@ bool queue_read_address(const char *typed, char out[QUEUED_ADDRESS_SIZE])
 	if (at_sign != NULL && strchr(at_sign, '.') != NULL) {
 		if (!read_domain(at_sign + 1, domain))
 			return false;
+		if (out[strlen(out) - 1] == '.')
+			out[strlen(out) - 1] = '\0';
 		if (listing_address_is_valid(text_bytes(out)))
 			return true;
 	}

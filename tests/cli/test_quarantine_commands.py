@@ -135,6 +135,7 @@ def varied(quarantine):
         ("--all", "12345"),
         ("--to marta+shop@luz.example", "2"),
         ("--to LUZ.example", "123"),
+        ("--from Bank@bank.example.", "3"),
         ("--to xn--ao-zja.example", "45"),
         ("--to marta@xn--ao-zja.example", ""),
         ("--from outside.example", "14"),
@@ -176,10 +177,10 @@ def test_bulk_delete_shows_the_count_and_asks(server, varied):
 @pytest.mark.parametrize("verb", ["delete", "release"])
 @pytest.mark.parametrize(
     "words",
-    [[], ["--all", "00001"], ["--to", ""], ["--to", "marta"], ["--from="], ["--older-than", "30"]],
+    ["", "--all 00001", "--to=", "--to marta", "--from=", "--older-than 30", "--older-than 6m"],
 )
 def test_unclear_selection_changes_nothing(server, varied, verb, words):
-    server.refuses("quarantine", verb, *words, stdin="y\n")
+    server.refuses("quarantine", verb, *words.split(), stdin="y\n")
     assert stored(server) == "12345"
 
 
