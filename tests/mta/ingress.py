@@ -18,6 +18,7 @@ ETC, VAR, STATE = f"/etc/meshd/{NET}", f"/var/lib/meshd/{NET}", f"/var/lib/meshd
 SETTINGS = f"""name luz
 vpn_address {ADDRESS}
 home 127.0.0.1 {SERVER_PORT}
+quarantine forever 1
 test_networks 198.51.100.0/24 203.0.113.0/24
 """
 

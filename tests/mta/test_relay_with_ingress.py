@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relay with the real meshd-ingress (SPEC 9): what the home's server sees, and that nothing bounces."""
 
+from pathlib import Path
+
 import pytest
 
 from tests.mta import servers
-from tests.mta.ingress import ADDRESS, DOMAIN, PORT, RELAY_PUBLIC, USER, Ingress
+from tests.mta.ingress import ADDRESS, DOMAIN, PORT, RELAY_PUBLIC, STATE, USER, Ingress
 from tests.mta.servers import FROM_LOCALHOST, OWN_SERVER_PORT, PUBLIC, wait_until
 from tests.support import smtp
 
@@ -45,7 +47,18 @@ def server(relay, ingress):
     relay.empty_queue()
 
 
-@pytest.mark.sandbox(seconds=10)
+@pytest.fixture
+def full_quarantine(relay, ingress, server):
+    with ingress.offline():
+        smtp.send(f"nobody@{DOMAIN}", body=("x" * 98 + "\r\n") * 11000, **FROM_OUTSIDER)
+    relay.driver("flush", DOMAIN)
+    relay.wait_for_empty_queue()
+    yield
+    for path in Path(STATE).glob("quarantine/*/*"):
+        path.unlink()
+
+
+@pytest.mark.sandbox(seconds=15)
 class TestRelayWithIngress:
     mta_class = servers.Relay
 
@@ -121,3 +134,16 @@ class TestRelayWithIngress:
         assert wait_until("it has a verdict", lambda: ingress.outcomes(recipient)) == ["quarantined"]
         relay.wait_for_empty_queue()
         assert not sender_mx.messages
+
+    @pytest.mark.usefixtures("full_quarantine")
+    def test_accepted_mail_passes_a_backlog_that_waits_for_the_quarantine(self, relay, ingress, server):
+        """SPEC 9.7. Postfix must not give up on the home."""
+        missing, count = f"nobody-yet@{DOMAIN}", 100
+        with ingress.offline(), smtp.Session(**FROM_OUTSIDER) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            for recipient in [missing] * count + [USER]:
+                assert session.submit(recipient).startswith("250")
+        relay.driver("flush", DOMAIN)
+        assert server.wait_for_message().recipients == [USER]
+        stats = relay.wait_for_deferral(DOMAIN)
+        assert stats.messages == count and "quarantine is full" in stats.reason
