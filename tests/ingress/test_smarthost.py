@@ -261,6 +261,22 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
     assert send(client)[0] == 250
 
 
+def test_a_deferred_alert_is_not_counted(home, ana):
+    """An alert that the postmaster forwards keeps its null sender."""
+    ana.replies = {"RCPT": "450 Limit"}
+    client = log_in()
+    for sender in ("", "", "", "luz@luz.test"):
+        assert [client.mail(sender)[0], client.rcpt("a@out.test")[0] // 100, client.rset()[0]] == [
+            250,
+            4,
+            250,
+        ]
+    ana.replies = {"greeting": rig.HANG_UP}
+    client.quit()
+    assert send()[0] == 451
+    assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 1
+
+
 @pytest.mark.parametrize("lines", [1, 20000])
 def test_exit_that_dies_in_mid_message_defers_it(home, ana, lines):
     client = log_in()

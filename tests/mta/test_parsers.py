@@ -172,6 +172,20 @@ class TestPostfixQueue:
         home = read(json.dumps({**self.queued_at(1), "sender": sender, "recipients": [to]}), "home")
         assert len(home["domains"]) == len(home["stuck"]["times_s"]) == count
 
+    @pytest.mark.parametrize(
+        "sender, reply, counts",
+        [
+            ("MAILER-DAEMON", "4.0.0 Exit vps: 450 Limit", []),
+            ("MAILER-DAEMON", "4.4.1 Exit vps: timeout", [(1, 1)]),
+            ("a@luz.test", "4.0.0 Exit vps: 450 Limit", [(1, 0)]),
+        ],
+    )
+    def test_a_forwarded_alert_counts_only_while_no_exit_answers(self, read, sender, reply, counts):
+        reason = f"host 127.0.0.25[127.0.0.25] said: 451 {reply} (in reply to RCPT TO command)"
+        to = {"address": "luz@far.test", "delay_reason": reason}
+        found = read(json.dumps({**self.queued_at(1), "sender": sender, "recipients": [to]}), "home-outbound")
+        assert [(stats["count"], stats["unanswered_count"]) for stats in found] == counts
+
     def test_lists_each_message_once(self, read):
         lines = read(2 * listing("postfix-3.7.json"), "directions")
         assert sorted(line.split()[0] for line in lines if " true " in line) == [
