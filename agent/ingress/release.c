@@ -11,6 +11,7 @@
 #include "agent/ingress/upstream/address_finder.h"
 #include "agent/ingress/upstream/upstream.h"
 #include "proto/types/idn.h"
+#include "store/codec/lines.h"
 #include "store/ipc/helo_name.h"
 #include "store/state/message_log.h"
 
@@ -178,16 +179,18 @@ static bool release_to(struct ingress *ingress, const struct message_record *rec
 	return is_delivered;
 }
 
-static bool is_wanted(char *const *recipients, const char *recipient)
+static bool is_wanted(const char *recipients, const char *recipient)
 {
-	for (char *const *wanted = recipients; *wanted != NULL; wanted++) {
-		if (strcmp(*wanted, recipient) == 0)
+	if (recipients == NULL)
+		return true;
+	for (struct bytes rest = text_bytes(recipients); rest.length > 0;) {
+		if (field_is(line_take(&rest), recipient))
 			return true;
 	}
-	return recipients[0] == NULL;
+	return false;
 }
 
-bool release_message(struct ingress *ingress, const char *id, char *const *recipients)
+bool release_message(struct ingress *ingress, const char *id, const char *recipients)
 {
 	struct quarantine_envelope envelope = {.count = 0};
 	unsigned count;

@@ -223,22 +223,19 @@ static bool submit(const struct cli *cli, const struct quarantine_filter *filter
         const struct selected_message *message, struct quarantine_envelope envelope,
         struct process_result *result)
 {
-	const char *const command[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix",
-	        cli->paths.prefix, "--release", message->id};
-	const char **argv = (const char **)allocate(ARRAY_COUNT(command) + envelope.count + 2, sizeof *argv);
-	size_t count = ARRAY_COUNT(command);
-	bool is_released;
+	const char *const argv[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix", cli->paths.prefix,
+	        "--release", message->id, message->has_other_recipients ? "-" : NULL, NULL};
+	struct process_options options = {.argv = argv, .environment = (const char *[]){NULL}};
+	struct buffer recipients = {.max = SIZE_MAX}; /* as input, since any user can read arguments */
 
-	memcpy((void *)argv, (const void *)command, sizeof command);
-	if (message->has_other_recipients)
-		argv[count++] = "--";
-	for (unsigned i = 0; i < envelope.count && message->has_other_recipients; i++) {
+	for (unsigned i = 0; i < envelope.count; i++) {
 		if (quarantine_filter_matches(filter, &envelope.records[i]))
-			argv[count++] = envelope.records[i].recipient;
+			buffer_printf(&recipients, "%s\n", envelope.records[i].recipient);
 	}
-	is_released = process_run(
-	        &(struct process_options){.argv = argv, .environment = (const char *[]){NULL}}, result);
-	free((void *)argv);
+	options.input = buffer_bytes(&recipients);
+	bool is_released = process_run(&options, result);
+
+	buffer_fini(&recipients);
 	return is_released;
 }
 

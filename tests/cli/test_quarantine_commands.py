@@ -129,6 +129,17 @@ def varied(quarantine):
     return quarantine
 
 
+def test_release_keeps_recipients_out_of_the_arguments(server, varied, monkeypatch):
+    ingress = server.prefix / "meshd-ingress"
+    ingress.write_text('#!/bin/sh\necho "arguments: $*; input: $(cat)" >&2; exit 1\n')
+    ingress.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{server.prefix}:{os.environ['PATH']}")
+    output = " ".join(server.fails("quarantine", "release", "--to", "pepe@luz.example").split())
+    arguments, recipients = output.split("arguments: ")[1].split("; input: ")
+    assert "@" not in arguments and arguments.endswith(" -")
+    assert recipients.startswith("pepe@luz.example") and "marta" not in recipients
+
+
 @pytest.mark.parametrize(
     "options, expected",
     [
