@@ -12,6 +12,7 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "proto/health/diagnosis/mx_tls.h"
+#include "proto/util/buffer.h"
 #include "store/os/process.h"
 
 enum {
@@ -134,16 +135,21 @@ static bool take_status(struct process_result *result)
 /* A redirect's own body is not a policy either. Before 8.4, curl limits only downloads of a known length. */
 void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch)
 {
-	char url[sizeof "https://mta-sts./.well-known/mta-sts.txt" + DOMAIN_LENGTH_MAX];
 	const char *const argv[] = {fetch->curl, "-q", "-fsS", "--max-filesize", "65536", "--write-out",
-	        "%{http_code}", url, fetch->addresses != NULL ? "--resolve" : NULL, fetch->addresses, NULL};
+	        "%{http_code}", "--config", "-", NULL};
+	struct buffer config = {
+	        .max = SIZE_MAX}; /* arguments would show every user where friends send mail */
+	struct process_result result;
+
+	buffer_printf(&config, "url = https://mta-sts.%s/.well-known/mta-sts.txt\n", domain);
+	if (fetch->addresses != NULL)
+		buffer_printf(&config, "resolve = %s\n", fetch->addresses);
 	const struct process_options options = {.argv = argv,
+	        .input = buffer_bytes(&config),
 	        .shares_group = true,
 	        .timeout_ms = fetch->timeout_ms,
 	        .output_max = POLICY_SIZE_MAX + HTTP_STATUS_LENGTH};
-	struct process_result result;
 
-	snprintf(url, sizeof url, "https://mta-sts.%s/.well-known/mta-sts.txt", domain);
 	if (process_run(&options, &result)) {
 		bool is_ok = take_status(&result);
 
@@ -158,6 +164,7 @@ void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const str
 	if (tls->sts_mode != STS_MODE_UNKNOWN)
 		tls->sts_reason = NO_REASON;
 	free(result.output);
+	buffer_fini(&config);
 }
 
 /* --- One host --- */
