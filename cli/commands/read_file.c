@@ -43,10 +43,11 @@ static bool expand_link(int link, char path[static PATH_MAX], size_t length)
 }
 
 /*
- * Resolves `path`, which it overwrites, one name at a time. Returns an O_PATH descriptor for the file, or for
- * the first link on the way that is neither root's nor ours, or -1.
+ * Resolves `path` one name at a time, and returns an O_PATH descriptor or -1. Stops at the first link that is
+ * neither root's nor ours: then it returns the link's directory, and sets `*link_owner`. In `path`, it leaves
+ * the part that it has not resolved.
  */
-static int resolve(char path[static PATH_MAX])
+static int resolve(char path[static PATH_MAX], uid_t *link_owner)
 {
 	int here = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
 	unsigned link_count = 0;
@@ -60,7 +61,12 @@ static int resolve(char path[static PATH_MAX])
 		int next = openat(here, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 		bool is_link = next >= 0 && fstat(next, &status) == 0 && S_ISLNK(status.st_mode);
 
-		if (is_link && (status.st_uid == 0 || status.st_uid == geteuid())) {
+		if (is_link && status.st_uid != 0 && status.st_uid != geteuid()) {
+			close(next);
+			*link_owner = status.st_uid;
+			break;
+		}
+		if (is_link) {
 			bool is_expanded = ++link_count <= LINKS_MAX && expand_link(next, path, length);
 
 			close(next);
@@ -71,8 +77,6 @@ static int resolve(char path[static PATH_MAX])
 		}
 		close_if_open(here);
 		here = next;
-		if (is_link)
-			break;
 		length += strspn(path + length, "/");
 		memmove(path, path + length, strlen(path + length) + 1);
 	}
@@ -88,19 +92,41 @@ static bool act_as(uid_t user)
 	       owner_set_effective_ids(&(struct owner){user, account != NULL ? account->pw_gid : NO_GROUP});
 }
 
+/*
+ * Finds `path` as `user`, whose link begins its unresolved `rest` in `directory`. A container's user cannot
+ * reach its own volume through /var/lib/docker, so a file that the user owns need only be reachable from
+ * there.
+ */
+static int resolve_as(uid_t user, const char *path, int directory, const char *rest)
+{
+	struct stat status;
+
+	if (!act_as(user))
+		return -1;
+	int found = openat(directory, rest, O_PATH | O_CLOEXEC);
+
+	if (found >= 0 && fstat(found, &status) == 0 && status.st_uid == user)
+		return found;
+	close_if_open(found);
+	return open(path, O_PATH | O_CLOEXEC);
+}
+
 /* Opens a regular file for reading, or returns -1 with errno set. */
 static int open_file(const char *path)
 {
 	char text[PATH_MAX];
 	struct stat status;
+	uid_t link_owner = 0;
 	int file = -1;
 
 	snprintf(text, sizeof text, "%s", path);
-	int found = resolve(text);
+	int found = resolve(text, &link_owner);
 
-	if (found >= 0 && fstat(found, &status) == 0 && S_ISLNK(status.st_mode)) {
-		close(found);
-		found = act_as(status.st_uid) ? open(path, O_PATH | O_CLOEXEC) : -1;
+	if (link_owner != 0) {
+		int directory = found;
+
+		found = resolve_as(link_owner, path, directory, text);
+		close(directory);
 	}
 	if (found < 0)
 		return -1;
