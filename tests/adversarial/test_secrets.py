@@ -168,7 +168,7 @@ def fail_to_alert(audit):
 
     audit.run(documented(guide, "alert.curl").replace("ntfy.sh/TOPIC", f"127.0.0.1:1/{MARKER}"))
     wait_for_status(7)
-    assert "curl: (7)" in audit.run(f"! {documented(guide, 'runuser')}")
+    assert "curl: (7)" in audit.run(documented(guide, "runuser"))
     ana.write("/usr/local/bin/notify", f"#!/bin/sh\ncat {ETC}/alert.curl >&2; exit 3\n", 0o755)
     ana.sh("meshctl config set alert_command /usr/local/bin/notify")
     wait_for_status(3)
@@ -205,6 +205,8 @@ done
 chmod 700 certbot/*; chown www-data . own.pem; mkfifo fifo
 ln -s ../archive/1.pem certbot/live/link; ln -s /etc/private/root.pem roots-link; ln -s loop loop
 ln -s /var/lib/web/to-root /etc/private/via-web
+mkdir -m 700 docker; mkdir -p docker/volumes/other; cp -a certbot docker/volumes/web; cd docker/volumes
+install -m 644 /etc/private/root.pem other; ln -s ../other/root.pem web/to-other; chown -hR 4321 web
 """
 
 
@@ -225,7 +227,10 @@ def presented(ana):
     return configure
 
 
-@pytest.mark.parametrize("path", ["to-root", "to-directory/root.pem", "to-link", "/etc/private/via-web"])
+@pytest.mark.parametrize(
+    "path",
+    ["to-root", "to-directory/root.pem", "to-link", "/etc/private/via-web", "docker/volumes/web/to-other"],
+)
 def test_link_does_not_expose_roots_certificate(presented, path):
     assert presented(path) == ""
 
@@ -243,6 +248,7 @@ def test_special_file_does_not_block_the_relay(presented, path):
         ("roots.pem", "roots.pem"),
         ("certbot/live/link", "1.pem"),
         ("roots-link", "root.pem"),
+        ("docker/volumes/web/live/link", "1.pem"),
     ],
 )
 def test_certificate_in_another_accounts_directory_works(presented, path, name):
