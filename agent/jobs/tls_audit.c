@@ -12,13 +12,13 @@
 #include "agent/jobs/smtp/client.h"
 #include "agent/net/sockaddr.h"
 #include "proto/health/diagnosis/mx_tls.h"
+#include "proto/outbound/sts.h"
 #include "proto/util/buffer.h"
 #include "store/os/process.h"
 
 enum {
 	POLICY_TIMEOUT_MS = 15000,
 	AUDIT_TIMEOUT_MS = 33000,
-	POLICY_SIZE_MAX = 65536, /* RFC 8461 3.3 */
 	HTTP_STATUS_LENGTH = 3,
 	CERTIFICATE_NAMES_MAX = 8, /* names to look up for each relay */
 };
@@ -35,13 +35,13 @@ struct audit {
 };
 
 /* Returns the entry for `name`, adding it if necessary, or NULL if the list is full. */
-static struct tls_host *add_host(struct tls_audit *tls, const char *name)
+static struct tls_host *add_host(struct tls_audit *tls, const char *name, unsigned hosts_max)
 {
 	struct tls_host *host = unconst(tls_audit_find_host(tls, name));
 
 	if (host != NULL)
 		return host;
-	if (tls->host_count == TLS_HOSTS_MAX)
+	if (tls->host_count == hosts_max)
 		return NULL;
 	host = array_add(&tls->hosts, &tls->host_count, sizeof *host);
 	snprintf(host->name, sizeof host->name, "%s", name);
@@ -63,14 +63,14 @@ static bool is_valid_host(const char *name)
 }
 
 /* Returns false if there is no room. An invalid pattern matches no host, so it is skipped. */
-static bool add_pattern(struct tls_audit *tls, const char *pattern)
+static bool add_pattern(struct tls_audit *tls, const char *pattern, unsigned hosts_max)
 {
 	const char *name = strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
 	struct tls_host *host;
 
 	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(name))
 		return true;
-	host = add_host(tls, pattern);
+	host = add_host(tls, pattern, hosts_max);
 	if (host != NULL)
 		host->is_in_policy = true;
 	return host != NULL;
@@ -93,7 +93,7 @@ static uint32_t parse_max_age(const char *word)
 	return seconds < MAX_AGE_MAX_S ? (uint32_t)seconds : MAX_AGE_MAX_S;
 }
 
-void tls_audit_read_policy(struct tls_audit *tls, char *text)
+void tls_audit_read_policy(struct tls_audit *tls, char *text, unsigned hosts_max)
 {
 	enum sts_mode mode = STS_MODE_UNKNOWN;
 	bool has_version = false, is_complete = true;
@@ -115,7 +115,7 @@ void tls_audit_read_policy(struct tls_audit *tls, char *text)
 		else if (strcmp(key, "max_age") == 0 && tls->max_age_s == 0)
 			tls->max_age_s = parse_max_age(value);
 		else if (strcmp(key, "mx") == 0)
-			is_complete &= add_pattern(tls, value);
+			is_complete &= add_pattern(tls, value, hosts_max);
 	}
 	tls->sts_mode = has_version && is_complete ? mode : STS_MODE_UNKNOWN;
 }
@@ -148,7 +148,7 @@ void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const str
 	        .input = buffer_bytes(&config),
 	        .shares_group = true,
 	        .timeout_ms = fetch->timeout_ms,
-	        .output_max = POLICY_SIZE_MAX + HTTP_STATUS_LENGTH};
+	        .output_max = STS_POLICY_SIZE_MAX + HTTP_STATUS_LENGTH};
 
 	if (process_run(&options, &result)) {
 		bool is_ok = take_status(&result);
@@ -156,7 +156,7 @@ void tls_audit_fetch_policy(struct tls_audit *tls, const char *domain, const str
 		sanitize_text((struct bytes){(const uint8_t *)result.output, strcspn(result.output, "\r\n")},
 		        tls->sts_reason.text);
 		if (is_ok)
-			tls_audit_read_policy(tls, result.output);
+			tls_audit_read_policy(tls, result.output, fetch->hosts_max);
 	} else {
 		tls->sts_reason = text_reason(result.message);
 		tls->lacks_curl = result.outcome == PROCESS_NOT_STARTED;
@@ -380,7 +380,7 @@ static void add_relay(struct tls_audit *tls, const struct settings *settings, co
 		        address_compare(&tls->hosts[i].relay, &relay->relay) == 0)
 			return;
 	}
-	host = add_host(tls, relay->name);
+	host = add_host(tls, relay->name, TLS_HOSTS_MAX);
 	if (host != NULL)
 		*host = *relay;
 }
@@ -393,7 +393,7 @@ static void add_sts_mx_hosts(const struct audit *audit, const struct audited_ser
 		const char *name = server->records[i].host;
 
 		if (dns_name_is_host(name) && is_sts_host(audit, name))
-			add_host(audit->found, name);
+			add_host(audit->found, name, TLS_HOSTS_MAX);
 	}
 }
 
@@ -421,15 +421,15 @@ void tls_audit_run(struct dns_client client, const char *helo_name, const struct
 	audit.client.deadline_ms = blocking_now_ms() + AUDIT_TIMEOUT_MS;
 	for (unsigned i = 0; i < found->host_count && audit.may_be_signed; i++) {
 		struct tls_host *host = dns_name_is_host(found->hosts[i].name)
-		                                ? add_host(&found->tls, found->hosts[i].name)
+		                                ? add_host(&found->tls, found->hosts[i].name, TLS_HOSTS_MAX)
 		                                : NULL;
 
 		if (host != NULL)
 			host->is_mx = true;
 	}
 	if (request->tls.sts_scope == STS_SCOPE_POLICY)
-		tls_audit_fetch_policy(
-		        &found->tls, request->zone, &(struct policy_fetch){"curl", NULL, POLICY_TIMEOUT_MS});
+		tls_audit_fetch_policy(&found->tls, request->zone,
+		        &(struct policy_fetch){"curl", NULL, POLICY_TIMEOUT_MS, TLS_HOSTS_MAX});
 	for (unsigned i = 0; i < found->server_count; i++)
 		add_sts_mx_hosts(&audit, &found->servers[i]);
 	parallel_for(found->tls.host_count + relay_count, run_test, &audit);

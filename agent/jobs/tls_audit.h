@@ -11,13 +11,17 @@
 void tls_audit_run(struct dns_client client, const char *helo_name, const struct job_request *request,
         struct domain_audit *found);
 
-/* Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. Overwrites `text`. */
-void tls_audit_read_policy(struct tls_audit *tls, char *text);
+/*
+ * Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. The policy is unreadable if `tls`
+ * would have more than `hosts_max` hosts. Overwrites `text`.
+ */
+void tls_audit_read_policy(struct tls_audit *tls, char *text, unsigned hosts_max);
 
 struct policy_fetch {
 	const char *curl;      /* the program */
 	const char *addresses; /* for curl's --resolve, or NULL to let it look up the policy host */
 	unsigned timeout_ms;
+	unsigned hosts_max; /* for tls_audit_read_policy() */
 };
 
 /*

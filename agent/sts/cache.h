@@ -16,5 +16,5 @@
  */
 int sts_cache_open(const char *directory, const char *domain, bool may_create, struct sts_entry *entry);
 
-/* Writes `entry` to the open file. Beyond 1,000 domains, deletes the least recently used file. */
+/* Writes `entry` to the open file. Beyond 1,000 domains or 12 MiB, deletes the least recently used files. */
 void sts_cache_put(int file, const struct sts_entry *entry);

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <glob.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <time.h>
@@ -45,8 +46,8 @@ static struct tls_audit fetch(struct dns_client *client, const char *domain, cha
 	int64_t left_ms = client->deadline_ms - blocking_now_ms();
 
 	if (addresses != NULL && left_ms > 0)
-		tls_audit_fetch_policy(
-		        &fetched, domain, &(struct policy_fetch){CURL_PROGRAM, addresses, (unsigned)left_ms});
+		tls_audit_fetch_policy(&fetched, domain,
+		        &(struct policy_fetch){CURL_PROGRAM, addresses, (unsigned)left_ms, UINT_MAX});
 	free(addresses);
 	return fetched;
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 
 #define LOWER_CASE_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
@@ -78,20 +79,25 @@ void sts_note_fetch(struct sts_entry *entry, const char *id, const struct tls_au
 	if (fetched->max_age_s > 0)
 		entry->next_fetch_s = now_s + (half_life_s < REFRESH_MAX_S ? half_life_s : REFRESH_MAX_S);
 	entry->expires_s = now_s + fetched->max_age_s;
-	entry->pattern_count = is_enforcing ? fetched->host_count : 0;
-	for (unsigned i = 0; i < entry->pattern_count; i++)
-		entry->patterns[i] = domain_name_of(text_bytes(fetched->hosts[i].name));
+	entry->patterns_size = 0;
+	for (unsigned i = 0; is_enforcing && i < fetched->host_count; i++) {
+		size_t size = strlen(fetched->hosts[i].name) + 1;
+
+		INVARIANT(size <= sizeof entry->patterns - entry->patterns_size); /* shorter than its line */
+		memcpy(entry->patterns + entry->patterns_size, fetched->hosts[i].name, size);
+		entry->patterns_size += size;
+	}
 }
 
 bool sts_is_enforced(const struct sts_entry *entry, int64_t now_s)
 {
-	return entry->pattern_count > 0 && now_s < entry->expires_s;
+	return entry->patterns_size > 0 && now_s < entry->expires_s;
 }
 
 static bool is_listed(const struct sts_entry *entry, const char *host)
 {
-	for (unsigned i = 0; i < entry->pattern_count; i++) {
-		if (sts_pattern_matches(entry->patterns[i].text, host))
+	for (size_t at = 0; at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {
+		if (sts_pattern_matches(entry->patterns + at, host))
 			return sts_name_is_safe(host);
 	}
 	return false;
@@ -128,8 +134,8 @@ char *sts_postfix_policy(const struct sts_entry *entry, const struct sts_mx *hos
 		if (!hosts[i].has_dane && is_listed(entry, hosts[i].name.text))
 			buffer_append_texts(&text, ":", hosts[i].name.text);
 	}
-	for (unsigned i = 0; count == 0 && i < entry->pattern_count; i++) {
-		const char *pattern = entry->patterns[i].text;
+	for (size_t at = 0; count == 0 && at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {
+		const char *pattern = entry->patterns + at;
 
 		buffer_append_texts(&text, ":", pattern[0] == '*' ? pattern + 1 : pattern);
 	}

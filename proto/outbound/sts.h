@@ -7,15 +7,18 @@
 
 #include "proto/jobs/tls_audit.h"
 
-enum { STS_ID_MAX = 32 }; /* RFC 8461 3.1 */
+enum {
+	STS_ID_MAX = 32,             /* RFC 8461 3.1 */
+	STS_POLICY_SIZE_MAX = 65536, /* RFC 8461 3.3 */
+};
 
 /* What an exit remembers about one domain. All zero means nothing. Times are Unix times. */
 struct sts_entry {
 	char id[STS_ID_MAX + 1]; /* of the last fetch, even if that failed */
 	int64_t next_fetch_s;    /* when to fetch the same id again */
 	int64_t expires_s;
-	struct domain_name patterns[TLS_HOSTS_MAX]; /* the "mx" lines, if the mode is "enforce" */
-	unsigned pattern_count;
+	size_t patterns_size;
+	char patterns[STS_POLICY_SIZE_MAX]; /* the "mx" lines as consecutive strings, in "enforce" mode */
 };
 
 /* One of the domain's MX hosts. */

@@ -68,6 +68,23 @@ def only_the_backup_is_listed(domain, _):
     domain.add_mx(preference=20)
 
 
+def long_policy(domain):
+    """Returns a policy just below 64 KiB, whose last pattern is the MX host."""
+    return policy(*(f"mx{number}.pool.example" for number in range(2700)), f"mx.{domain.name}")
+
+
+@case(NO_TLS)
+def stripped_under_a_long_policy(domain, _):
+    domain.policy = long_policy(domain)
+    domain.add_mx(certificate=None)
+
+
+@case(ENCRYPTED)
+def last_in_a_long_policy(domain, _):
+    domain.policy = long_policy(domain)
+    domain.add_mx()
+
+
 @case(ENCRYPTED)
 def implicit_mx(domain, _):
     domain.policy = policy(domain.name)

@@ -32,7 +32,7 @@ CACHE = f"/run/meshd-sts/{NET}"
 AUTHORITY = "/usr/local/share/ca-certificates/lab.crt"
 PUBLIC_FRIEND = "203.0.113.97"  # in a VPN that uses a public range
 # Each of these gets a server without STARTTLS, and is used by one test.
-LABELS = "null alert cached corrected short burst locked evicts tools loopback vpn friend".split()
+LABELS = "null alert cached corrected short burst locked evicts large tools loopback vpn friend".split()
 
 
 class Lab(Community):
@@ -156,6 +156,11 @@ def test_a_failed_fetch_is_not_repeated(lab):
         assert (lab.attempt(lab.domains[name], "again"), lab.domains[name].fetches) == (CLEAR, 1)
 
 
+def test_a_long_policy_is_cached_whole(lab):
+    domain = lab.domains["last_in_a_long_policy"]
+    assert (lab.attempt(domain, "again"), domain.fetches) == (ENCRYPTED, 1)
+
+
 def test_a_burst_of_mail_causes_one_fetch(lab):
     domain = lab.domains["burst"]
     lab["luz"].sh(f"for n in 1 2 3 4 5; do echo | sendmail -f {MARTA} bob$n@{domain.name}; done")
@@ -239,6 +244,14 @@ def test_the_cache_is_private_bounded_and_in_memory(lab):
     assert len(names) == 1000 and {lab.domains[each].name for each in ("evicts", "healthy")} <= set(names)
 
 
+def test_long_policies_cannot_fill_the_memory(lab):
+    lab.vps.sh(f"cd {CACHE}; rm [0-9]*; head -c 16M /dev/zero | split -d -a 3 -b 64K - ''")
+    lab.vps.sh(f"touch -d yesterday {CACHE}/[0-9]*")
+    assert lab.attempt(lab.domains["large"]) == NO_TLS
+    assert lab.vps.sh(f"du -sm {CACHE}").split()[0] == "12"
+    assert os.path.exists(lab.vps.path(f"{CACHE}/{lab.domains['healthy'].name}"))
+
+
 def test_the_lookup_can_read_no_keys(lab):
     keys = f"/etc/meshd/{NET}/key /etc/meshd/{NET}/*.pem {RELAY_CONFIG}/*.pem"
     as_lookup = "setpriv --reuid meshd-sts --regid meshd-sts --init-groups"
@@ -250,6 +263,16 @@ def moved_away(machine, path):
     machine.sh(f"mv {path} {path}.moved")
     yield
     machine.sh(f"mv {path}.moved {path}")
+
+
+def test_doctor_repairs_an_upgrade_that_created_no_user(lab):
+    lab.vps.sh(f"systemctl stop {RELAY}; userdel meshd-sts; rm -r {CACHE}; systemctl start {RELAY}")
+    output = lab.vps.sh("meshctl doctor", check=False)
+    assert "The user meshd-sts does not exist" in output
+    lab.vps.sh(re.search(r"systemd-sysusers\n.*", output)[0])
+    wait_until("the exit listens", lambda: lab.vps.sh("ss -Hlnt 'sport = :2587'"))
+    assert lab.attempt(lab.domains["healthy"], "user") == ENCRYPTED
+    assert lab.domains["healthy"].name in os.listdir(lab.vps.path(CACHE))
 
 
 def test_holds_nothing_without_curl(lab):

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# Checks that an exit has the files that it needs to enforce MTA-STS (can_enforce() in agent/sts/server.c).
+# Checks that an exit has the user that looks up MTA-STS policies, and the files that it needs to enforce them
+# (can_enforce() in agent/sts/server.c).
 : || . "$share/variables.sh" # for shellcheck
 
 has_ca_certificates() {
@@ -11,7 +12,10 @@ has_ca_certificates() {
 
 run_check() {
 	[ "${outbound_limit:-0}" != 0 ] || return 0
-	if [ ! -x "$curl_program" ]; then
+	if ! id meshd-sts >/dev/null 2>&1; then
+		fact exit_without_mta_sts detail user \
+			steps "systemd-sysusers$newline  meshctl service restart relay"
+	elif [ ! -x "$curl_program" ]; then
 		fact exit_without_mta_sts package curl steps "$(install_command curl)"
 	elif ! has_ca_certificates; then
 		fact exit_without_mta_sts package ca-certificates \
