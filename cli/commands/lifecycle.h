@@ -16,7 +16,7 @@ enum mx_hosts {
 
 /*
  * Returns true and prints the reason if a static MX for any of `domains` points, or may point, to this server
- * (SPEC 9.10). Uses the system resolver, so a cached record counts until its TTL expires.
+ * (SPEC 9.10). Asks the system resolver and each name server, so a cached or stale record counts too.
  */
 bool static_mx_points_here(const struct cli *cli, const struct config *config,
         const struct domain_list *domains, enum mx_hosts hosts);

@@ -264,7 +264,8 @@ struct job_result script_look_up_mx(
 
 	if (domains->count == 0)
 		return result;
-	char *input = codec_encode_request(&(struct job_request){.type = type, .domains = *domains});
+	char *input = codec_encode_request(
+	        &(struct job_request){.type = type, .domains = *domains, .asks_every_server = true});
 
 	define_variables(NULL, cli, config);
 	if (process_run(&(struct process_options){.argv = argv, .input = text_bytes(input)}, &script))

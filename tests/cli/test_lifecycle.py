@@ -77,3 +77,15 @@ def test_keeps_relaying_while_friends_static_mx_may_point_here(server, daemon, p
     output = server.ok("leave")
     assert ("will keep relaying" in output) == ("relay yes" in server.read("meshd.conf")) == stays
     assert ("ana.example" in output) == (stays or not host)
+    assert "name server" not in output
+
+
+def test_leave_names_the_name_server_that_still_lists_the_relay(server, daemon):
+    records = [{"preference": 1, "host": "kx4t7m2qv5wd3ayz.ana.example"}]
+    answer = dict(domain="ana.example", status="ok", reason="ns2.ana.example", sts="absent", records=records)
+    reply = json.dumps({"answers": [answer]})
+    server.stub_script("mx-lookup.sh", f"""grep -q '"asks_every_server": *true' && echo '{reply}'\n""")
+    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\n")
+    daemon.answer([{"domain": "ana.example"}])
+    assert "name server ns2.ana.example" in server.ok("leave")
+    assert "relay yes" in server.read("meshd.conf")

@@ -4,36 +4,60 @@
  * one of our public addresses, and member names in the pool (matched without resolving).
  *
  * Uses the resolver, as senders do. External clients choose the domains, so queries per domain are limited.
+ *
+ * Before a relay gives up port 25, one resolver is not enough: a sender's resolver may ask a stale secondary.
+ * With `asks_every_server`, one name server that still leads a static MX here is therefore sufficient.
+ * Servers that are down or lame are ignored, since senders get no address from them.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "agent/jobs/dns/iterator.h"
+#include "agent/jobs/blocking_io.h"
 #include "agent/jobs/dns/mx.h"
+#include "agent/jobs/dns/name_servers.h"
 #include "agent/jobs/job.h"
+#include "agent/jobs/parallel.h"
 #include "proto/util/alloc.h"
+#include "proto/util/clock.h"
 
-enum { LOOKUP_TIMEOUT_MS = 10000, RESOLVED_HOSTS_MAX = 5 };
+enum {
+	LOOKUP_TIMEOUT_MS = 10000,
+	SURVEY_TIMEOUT_MS = 40000, /* with the lookup, within WORKER_TIMEOUT_MS */
+	SERVER_TIMEOUT_MS = 5000,
+	RESOLVED_HOSTS_MAX = 5,
+};
+
+static const ldns_rr_type address_types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
+
+/* Returns true if `response`, which may be NULL, has one of our public addresses. */
+static bool has_own_address(const struct settings *settings, const ldns_pkt *response)
+{
+	const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		struct address address;
+
+		if (dns_record_address(ldns_rr_list_rr(records, i), &address) &&
+		        settings_is_public(settings, &address) && dns_address_is_ours(settings, &address))
+			return true;
+	}
+	return false;
+}
+
+/* --- The resolver --- */
 
 /* Returns true if `name` resolves to one of our public addresses. Sets `*has_failed` if a lookup fails. */
 static bool is_this_machine(struct dns_client *client, const char *name, bool *has_failed)
 {
-	static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
 	bool is_own = false;
 
 	if (!dns_name_is_host(name))
 		return false;
-	for (unsigned i = 0; i < ARRAY_COUNT(types) && !is_own; i++) {
-		ldns_pkt *response = dns_query_public(client, name, types[i]);
-		const ldns_rr_list *records = response != NULL ? ldns_pkt_answer(response) : NULL;
+	for (unsigned i = 0; i < ARRAY_COUNT(address_types) && !is_own; i++) {
+		ldns_pkt *response = dns_query_public(client, name, address_types[i]);
 
 		*has_failed |= response == NULL;
-		for (size_t k = 0; k < ldns_rr_list_rr_count(records) && !is_own; k++) {
-			struct address address;
-
-			is_own = dns_record_address(ldns_rr_list_rr(records, k), &address) &&
-			         settings_is_public(client->settings, &address) &&
-			         dns_address_is_ours(client->settings, &address);
-		}
+		is_own = has_own_address(client->settings, response);
 		ldns_pkt_free(response);
 	}
 	return is_own;
@@ -75,7 +99,136 @@ static void look_up(struct dns_client client, struct mx_answer *answer)
 		answer->status = MX_LOOKUP_NO_ANSWER;
 }
 
+/* --- Every name server --- */
+
+/* Shared between threads. Each thread writes only the entries for its own server. */
+struct survey {
+	struct dns_client client;
+	const char *name;
+	struct dns_zone zone;
+	struct mx_rrset rrsets[DNS_ZONE_SERVERS_MAX];
+	bool points_here[DNS_ZONE_SERVERS_MAX];
+};
+
+static struct dns_client client_for_one_server(const struct survey *survey)
+{
+	struct dns_client client = survey->client;
+
+	client.deadline_ms = min_ms(client.deadline_ms, blocking_now_ms() + SERVER_TIMEOUT_MS);
+	return client;
+}
+
+static void survey_mx(void *context, unsigned index)
+{
+	struct survey *survey = context;
+	struct dns_client client = client_for_one_server(survey);
+	const struct dns_server *server = dns_zone_server(&client, &survey->zone, index);
+	ldns_pkt *response = dns_ask_server(&client, server, survey->name, LDNS_RR_TYPE_MX);
+
+	if (response != NULL && !dns_read_mx(ldns_pkt_answer(response), survey->name, &survey->rrsets[index]))
+		survey->rrsets[index].count = 0;
+	ldns_pkt_free(response);
+}
+
+static void survey_addresses(void *context, unsigned index)
+{
+	struct survey *survey = context;
+	struct dns_client client = client_for_one_server(survey);
+	const struct dns_server *server = dns_zone_server(&client, &survey->zone, index);
+
+	for (unsigned i = 0; i < ARRAY_COUNT(address_types); i++) {
+		ldns_pkt *response = dns_ask_server(&client, server, survey->name, address_types[i]);
+
+		survey->points_here[index] |= has_own_address(client.settings, response);
+		ldns_pkt_free(response);
+	}
+}
+
+/* Runs `ask` for each name server of `name`. The caller frees the result. */
+static struct survey *run_survey(const struct dns_client *client, const char *name, parallel_fn *ask)
+{
+	struct survey *survey = allocate(1, sizeof *survey);
+
+	survey->client = *client;
+	survey->name = name;
+	if (dns_find_zone(&survey->client, name, &survey->zone))
+		dns_add_own_ns_set(survey->client, &survey->zone);
+	else
+		survey->zone.server_count = 0;
+	parallel_for(survey->zone.server_count, ask, survey);
+	return survey;
+}
+
+/* Returns true if `host` has the form of a static MX and is not among `records`. */
+static bool is_new_static_host(
+        const struct settings *settings, const char *host, const struct mx_record *records, unsigned count)
+{
+	uint8_t key16[KEY16_SIZE];
+
+	for (unsigned i = 0; i < count; i++) {
+		if (strcmp(records[i].host, host) == 0)
+			return false;
+	}
+	return dns_name_is_host(host) && key16_parse_label(host, key16) &&
+	       !settings_member_name(settings, host, key16);
+}
+
+/* Collects the static MX records that any name server returns for `domain`. */
+static void list_static_hosts(const struct dns_client *client, const char *domain, struct mx_rrset *hosts)
+{
+	struct survey *survey = run_survey(client, domain, survey_mx);
+
+	for (unsigned i = 0; i < survey->zone.server_count; i++) {
+		for (unsigned k = 0; k < survey->rrsets[i].count && hosts->count < RESOLVED_HOSTS_MAX; k++) {
+			const struct mx_record *record = &survey->rrsets[i].records[k];
+
+			if (is_new_static_host(client->settings, record->host, hosts->records, hosts->count))
+				hosts->records[hosts->count++] = *record;
+		}
+	}
+	free(survey);
+}
+
+/* Adds `record` to `answer` and returns true if any name server gives its host one of our addresses. */
+static bool add_if_listed(
+        const struct dns_client *client, const struct mx_record *record, struct mx_answer *answer)
+{
+	struct survey *survey = run_survey(client, record->host, survey_addresses);
+	unsigned index = 0;
+
+	while (index < survey->zone.server_count && !survey->points_here[index])
+		index++;
+	bool is_listed = index < survey->zone.server_count;
+
+	if (is_listed) {
+		*(struct mx_record *)array_add(&answer->records, &answer->record_count, sizeof *record) =
+		        *record;
+		answer->status = MX_LOOKUP_OK;
+		answer->reason = text_reason(survey->zone.servers[index].name);
+	}
+	free(survey);
+	return is_listed;
+}
+
+static void look_up_everywhere(struct dns_client client, struct mx_answer *answer)
+{
+	struct mx_rrset hosts = {.count = 0};
+
+	look_up(client, answer);
+	for (unsigned i = 0; i < answer->record_count; i++) {
+		if (is_new_static_host(client.settings, answer->records[i].host, NULL, 0))
+			return; /* the resolver has already found one */
+	}
+	client.deadline_ms = blocking_now_ms() + SURVEY_TIMEOUT_MS;
+	list_static_hosts(&client, answer->domain, &hosts);
+	for (unsigned i = 0; i < hosts.count && answer->record_count < MX_RECORDS_MAX; i++) {
+		if (add_if_listed(&client, &hosts.records[i], answer))
+			return;
+	}
+}
+
 void job_mx_here(const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	dns_look_up_domains(worker->config, &request->domains, LOOKUP_TIMEOUT_MS, look_up, result);
+	dns_look_up_domains(worker->config, &request->domains, LOOKUP_TIMEOUT_MS,
+	        request->asks_every_server ? look_up_everywhere : look_up, result);
 }
