@@ -9,6 +9,7 @@ struct rewrite {
 	bool uses_addresses;                      /* list this server by address, which takes no lookup */
 	struct buffer text;                       /* each term is followed by a space */
 	unsigned lookups, void_lookups[FAMILIES]; /* taken by the new terms */
+	bool lists_own[FAMILIES];                 /* a new term matches our public address */
 	bool is_unsafe;
 };
 
@@ -79,6 +80,10 @@ static void add_host(struct rewrite *rewrite, const struct audited_host *host, c
 {
 	const struct spf_mx_inputs *inputs = rewrite->inputs;
 
+	if (host->status == MX_HOST_OURS) {
+		rewrite->lists_own[FAMILY_IPV4] |= audited_host_has(host, &inputs->settings->public4);
+		rewrite->lists_own[FAMILY_IPV6] |= audited_host_has(host, &inputs->settings->public6);
+	}
 	if (!is_this_server(host) && points_to_receiver(inputs, host)) {
 		rewrite->is_unsafe = true; /* that machine may also be our tunnel or smarthost */
 	} else if (is_this_server(host) && rewrite->uses_addresses && host->address_count > 0 &&
@@ -92,11 +97,10 @@ static void add_host(struct rewrite *rewrite, const struct audited_host *host, c
 
 /* --- Senders that pass through our own MX name --- */
 
-static bool is_at_host(
-        const struct domain_audit *audit, enum mx_host_status status, const struct address *address)
+static bool is_at_static_host(const struct domain_audit *audit, const struct address *address)
 {
 	for (unsigned i = 0; i < audit->host_count; i++) {
-		if (audit->hosts[i].status == status && audited_host_has(&audit->hosts[i], address))
+		if (audit->hosts[i].status == MX_HOST_STATIC && audited_host_has(&audit->hosts[i], address))
 			return true;
 	}
 	return false;
@@ -105,12 +109,13 @@ static bool is_at_host(
 static void add_own_relay(struct rewrite *rewrite)
 {
 	const struct settings *settings = rewrite->inputs->settings;
-	const struct address *own[] = {&settings->public4, &settings->public6};
+	const struct address *own[] = {
+	        [FAMILY_IPV4] = &settings->public4, [FAMILY_IPV6] = &settings->public6};
 	struct audited_host dynamic = {.status = MX_HOST_OURS};
 
 	finding_set_name(dynamic.name, settings->public_host.text);
 	for (size_t i = 0; i < ARRAY_COUNT(own); i++) {
-		if (own[i]->length == 0 || is_at_host(&rewrite->inputs->entry->audit, MX_HOST_OURS, own[i]))
+		if (own[i]->length == 0 || rewrite->lists_own[i])
 			continue;
 		if (settings->public_source == ADDRESS_FIXED)
 			add_address(rewrite, own[i]);
@@ -128,7 +133,7 @@ static void add_sending_relays(struct rewrite *rewrite)
 	for (unsigned i = 0; i < inputs->exit_count; i++) {
 		const struct address *address = &inputs->exits[i]->public[FAMILY_IPV6];
 
-		if (is_at_host(&inputs->entry->audit, MX_HOST_STATIC, address))
+		if (is_at_static_host(&inputs->entry->audit, address))
 			add_address(rewrite, address);
 	}
 }
