@@ -15,10 +15,11 @@
 
 /* Zero-initialize before use. Times in s are the ingress's Unix times, and times in ms are monotonic. */
 struct outbound_backlog {
-	int64_t unanswered_s; /* the latest deferral that the ingress has reported */
-	int64_t noticed_ms;   /* when we read that report */
-	int64_t flushing_s;   /* `unanswered_s` when the latest flush began */
-	int64_t flushed_s;    /* likewise for the latest successful flush */
+	int64_t unanswered_s;    /* the latest deferral that the ingress has reported */
+	int64_t noticed_ms;      /* when we read that report */
+	int64_t flushing_s;      /* `unanswered_s` when the latest flush began */
+	int64_t flushed_s;       /* likewise for the latest successful flush */
+	int64_t paused_until_ms; /* no flush begins before this */
 	bool wants_flush;
 	int64_t answering_ms; /* since when some exit has been accepting our probes; 0: none is */
 };

@@ -267,7 +267,7 @@ def test_replace_the_vps(story):
 
     story.run(step("## 4.", GUIDE))
     wait_until("it reconnects", lambda: "not connected" not in home.type("meshctl members"), SECONDS, 2)
-    wait_until("the queue is empty", lambda: not home.sh("postqueue -f; postqueue -j"), SECONDS, 5)
+    wait_until("meshd has flushed the queue", lambda: not home.sh("postqueue -j"), SECONDS, 2)
     assert "Received-SPF: pass" in story.wait_for_message("during the move")
     story.set_zone(DOMAIN, dns_table.apply(zone, story.run(step("## 5.", GUIDE)), DOMAIN))
     assert old.public not in story.zones[DOMAIN]
