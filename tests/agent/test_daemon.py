@@ -187,6 +187,7 @@ def test_exits_with_status_2_without_valid_config(meshd, build):
 def test_starts_and_warns_with_more_domains_than_fit_in_a_card(meshd, build):
     def status():
         output = sandbox.run(build.meshctl, *command(build)[1:], "--json", "status", check=False).stdout
+        assert output.startswith("{"), output  # an error message comes first until meshd is ready
         return json.loads(output)
 
     def warnings():
