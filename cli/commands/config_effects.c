@@ -16,9 +16,16 @@ static bool is_confirmed(const struct cli *cli, const char *question)
 	return cli_option(cli, "--yes") != NULL || confirm(question, _("To go ahead anyway, add --yes."));
 }
 
-static bool confirm_lifetime(const struct cli *cli, unsigned old_days, unsigned days)
+static bool has_relay(const struct cli *cli, const struct settings *settings)
 {
-	if (days >= old_days)
+	return settings->relay || config_has_relay_queue(&cli->paths);
+}
+
+static bool confirm_lifetime(const struct cli *cli, const struct config *old, unsigned days)
+{
+	unsigned old_days = old->queue_lifetime_days;
+
+	if (days >= old_days || !has_relay(cli, &old->settings))
 		return true;
 	print(_("This lowers the queue lifetime from %u to %u days, even for mail that is already queued.\n"
 	        "Older messages will bounce if their next delivery attempt fails. To see their age, run:\n"
@@ -43,7 +50,7 @@ static bool confirm_retention(const struct cli *cli, unsigned old_days, unsigned
 
 bool config_confirm_change(const struct cli *cli, const struct config *old, const struct config *new)
 {
-	return confirm_lifetime(cli, old->queue_lifetime_days, new->queue_lifetime_days) &&
+	return confirm_lifetime(cli, old, new->queue_lifetime_days) &&
 	       confirm_retention(cli, old->settings.quarantine_days, new->settings.quarantine_days);
 }
 
@@ -150,7 +157,7 @@ static const struct {
 /* Returns why a setting has no effect here, with %s in place of its name, or NULL if `need` is met. */
 static const char *unmet_text(const struct cli *cli, const struct settings *settings, enum need need)
 {
-	if (need == NEEDS_RELAY && !settings->relay && !config_has_relay_queue(&cli->paths))
+	if (need == NEEDS_RELAY && !has_relay(cli, settings))
 		return _("%s has no effect here, because this server is not a relay.");
 	if (need == NEEDS_EXIT && settings->outbound_limit == 0)
 		return _("%s has no effect here, because this server is not an exit.");

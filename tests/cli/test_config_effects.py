@@ -30,7 +30,7 @@ def test_a_home_names_the_server_that_a_setting_belongs_on(server, daemon, line)
         output = config(server, f"set {line}")
         assert "has no effect here" in output and "run the same command on vps." in output
     assert "has no effect here" in server.ok("--json", "config", "set", *line.split())
-    assert "no effect" not in config(server, f"unset --yes {line}")
+    assert "no effect" not in config(server, f"unset {line}")  # and asks nothing
 
 
 @pytest.mark.parametrize("line", ["certificate none", "outbound_bounces yes", "queue_quota 10 10"])

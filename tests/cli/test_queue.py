@@ -163,6 +163,7 @@ def test_releasing_overdue_mail_asks_first(server, driver):
 @pytest.mark.parametrize("change", ["set queue_lifetime 30", "unset queue_lifetime"])
 @pytest.mark.namespaces(seconds=1)  # the command requires root
 def test_lowering_the_queue_lifetime_asks_first(server, change):
+    server.append("meshd.conf", "public_address 9.9.9.9\nrelay yes\n")
     server.ok("config", "set", "queue_lifetime", "100")
     assert "from 100 to 30 days" in server.fails("config", *change.split())
     assert "queue_lifetime 100" in server.read("meshd.conf")
