@@ -98,7 +98,7 @@ static bool is_queued_match(const struct search *search, const json_t *queued)
 {
 	const char *sender = field_text(queued, "sender"), *recipient = field_text(queued, "recipient");
 
-	return field_integer(queued, "time") >= search->since && !is_test_message(sender, recipient) &&
+	return field_integer(queued, "time") >= search->since && !is_test_message(recipient) &&
 	       (search_matches_address(search, sender) || search_matches_address(search, recipient) ||
 	               search_matches_id(search, field_text(queued, "id")));
 }

@@ -8,7 +8,7 @@
 #include "cli/render/text.h"
 #include "store/os/process.h"
 
-enum { DAY_S = 86400, PROGRAM_SIZE = 64 };
+enum { DAY_S = 86400, PROGRAM_SIZE = 64, LOG_LINE_SIZE = 4096 };
 
 struct log_reader {
 	struct search *search;
@@ -19,7 +19,7 @@ struct log_reader {
 /* What one line says about one recipient. The strings point into the line. */
 struct log_line {
 	const char *stamp; /* "Jan 05 14:00:00" */
-	char id[QUEUE_ID_SIZE];
+	char program[PROGRAM_SIZE], id[QUEUE_ID_SIZE];
 	const char *state, *sender, *recipient, *reply;
 };
 
@@ -102,7 +102,7 @@ static void add_if_match(struct log_reader *reader, const struct log_line *line)
 	                search_matches_id(search, line->id) || search_matches_id(search, message_id);
 	time_t time_s = is_match ? time_of(line->stamp) : 0;
 
-	if (!is_match || time_s < search->since || is_test_message(line->sender, line->recipient))
+	if (!is_match || time_s < search->since || is_test_message(line->recipient))
 		return;
 	remove_earlier_deferral(reader->entries, line);
 	search_append(search, reader->entries,
@@ -112,13 +112,37 @@ static void add_if_match(struct log_reader *reader, const struct log_line *line)
 	                text_value(line->reply)));
 }
 
+/* Tests the last part of a name such as "meshd-relay/outbound/smtp". */
+static bool is_logged_by(const struct log_line *line, const char *program)
+{
+	const char *slash = strrchr(line->program, '/');
+
+	return slash != NULL && strcmp(slash + 1, program) == 0;
+}
+
+/*
+ * Returns the first state in `text`, unless that is "sent" and a failure follows. Postfix quotes only the
+ * local part of an address, so the first may be the sender's own text.
+ */
+static char *find_state(char *text)
+{
+	char *status = strstr(text, ", status="), *failure = NULL;
+
+	if (after(status, ", status=sent") != NULL) {
+		failure = strstr(status, ", status=deferred (");
+		if (failure == NULL)
+			failure = strstr(status, ", status=bounced (");
+	}
+	return after(failure != NULL ? failure : status, ", status=");
+}
+
 /* Reads "[, orig_to=<A>], relay=HOST, delay=N, ..., status=STATE (REPLY)". */
 static void read_delivery(struct log_reader *reader, struct log_line *line, char *text)
 {
 	static const char *const states[] = {"sent", "deferred", "bounced", NULL};
 
 	take_address(&text, ", orig_to=<", true);
-	char *state = after(strstr(text, ", status="), ", status=");
+	char *state = find_state(text);
 	char *reply = state != NULL ? strstr(state, " (") : NULL;
 
 	if (reply == NULL || reply[strlen(reply) - 1] != ')')
@@ -127,27 +151,45 @@ static void read_delivery(struct log_reader *reader, struct log_line *line, char
 	*reply = '\0';
 	line->state = state;
 	line->reply = reply + strlen(" (");
+	/* discard(8) also logs "sent". */
+	if (strcmp(state, "sent") == 0 && !is_logged_by(line, "smtp") && !is_logged_by(line, "milter"))
+		return;
 	if (words_contain(states, state))
 		add_if_match(reader, line);
 }
 
-/* Reads "STEP from CLIENT: REPLY; from=<A> to=<B> ...". */
+/* Returns true if `text` is the end of a rejection: " proto=NAME helo=<NAME>". Postfix removes ">" from both.
+ */
+static bool is_rejection_end(char *text)
+{
+	const char *bracket = strchr(text, '>');
+
+	return after(text, " proto=") != NULL && (bracket == NULL || bracket[1] == '\0');
+}
+
+/* Reads "STEP from CLIENT: REPLY; from=<A> to=<B> ...". REPLY may quote an address that imitates the rest. */
 static void read_rejection(struct log_reader *reader, struct log_line *line, char *text)
 {
-	char *reply = after(strstr(text, "]: "), "]: ");
-	char *rest = reply != NULL ? strstr(reply, "; from=<") : NULL;
+	char *reply = after(strstr(text, "]: "), "]: "), envelope[LOG_LINE_SIZE];
 
-	if (rest == NULL)
+	if (reply == NULL)
 		return;
-	*rest++ = '\0';
-	line->state = reply[0] == '4' ? "not_accepted" : "rejected";
-	line->reply = reply;
-	line->sender = take_address(&rest, " from=<", true);
-	line->recipient = take_address(&rest, " to=<", true);
-	if (line->recipient == NULL)
-		line->recipient = "";
-	if (line->sender != NULL)
+	for (char *end = strstr(reply, "; from=<"); end != NULL; end = strstr(end + 1, "; from=<")) {
+		char *rest = envelope;
+
+		snprintf(envelope, sizeof envelope, "%s", end);
+		line->sender = take_address(&rest, "; from=<", true);
+		line->recipient = take_address(&rest, " to=<", true);
+		if (!is_rejection_end(rest))
+			continue;
+		*end = '\0';
+		line->state = reply[0] == '4' ? "not_accepted" : "rejected";
+		line->reply = reply;
+		if (line->recipient == NULL)
+			line->recipient = "";
 		add_if_match(reader, line);
+		return;
+	}
 }
 
 /* Postfix logs the last deferral of an expired message, and then this event, which names no recipient. */
@@ -165,24 +207,28 @@ static void mark_expired(struct log_reader *reader, const char *id)
 static void read_line(struct log_reader *reader, char *text)
 {
 	struct log_line line = {.stamp = text};
-	char program[PROGRAM_SIZE], *value;
+	char *value;
 	int used = 0;
 
 	for (char *at = text; *at != '\0'; at++) {
 		if ((unsigned char)*at < ' ')
 			*at = '?';
 	}
-	if (sscanf(text, "%*s %*s %*s %*s %63[^[ ][%*[0-9]]: %32[0-9A-Za-z]: %n", program, line.id, &used) !=
-	                2 ||
-	        used == 0)
+	int fields = sscanf(
+	        text, "%*s %*s %*s %*s %63[^[ ][%*[0-9]]: %32[0-9A-Za-z]: %n", line.program, line.id, &used);
+
+	/* pipe(8) only passes a bounce to the filter, which submits it again under a new queue ID. */
+	if (fields != 2 || used == 0 || is_logged_by(&line, "pipe"))
 		return;
-	bool has_quoting = strcmp(program, "meshd-relay/milter") != 0;
+	bool has_quoting = !is_logged_by(&line, "milter");
 	char *event = text + used;
 
 	if ((value = take_address(&event, "from=<", has_quoting)) != NULL)
 		json_object_set_new(reader->senders, line.id, text_value(value));
 	line.sender = field_text(reader->senders, line.id);
-	if ((line.recipient = take_address(&event, value != NULL ? ", to=<" : "to=<", has_quoting)) != NULL) {
+	/* Only the milter logs both addresses on one line. */
+	line.recipient = take_address(&event, has_quoting ? "to=<" : ", to=<", has_quoting);
+	if (line.recipient != NULL && (value == NULL || !has_quoting)) {
 		read_delivery(reader, &line, event);
 	} else if (after(event, ", status=expired") != NULL ||
 	           after(event, ", status=force-expired") != NULL) {
@@ -197,23 +243,29 @@ static void read_line(struct log_reader *reader, char *text)
 	}
 }
 
-json_t *trace_relay_log(const struct paths *paths, struct search *search)
+json_t *trace_relay_log_text(char *log, struct search *search)
 {
-	char unit[sizeof "meshd-relay@" + NET_NAME_MAX], *rest;
-	const char *const argv[] = {
-	        "journalctl", "--namespace=meshd-relay", "-q", "-o", "cat", "-u", unit, NULL};
-	struct log_reader reader = {search, json_object(), json_object(), NULL};
-	struct process_result result;
+	struct log_reader reader = {search, json_object(), json_object(), json_array()};
+	char *rest;
 
-	snprintf(unit, sizeof unit, "meshd-relay@%s", paths->net);
-	if (process_run(&(struct process_options){.argv = argv}, &result)) {
-		reader.entries = json_array();
-		for (char *line = strtok_r(result.output, "\n", &rest); line != NULL;
-		        line = strtok_r(NULL, "\n", &rest))
-			read_line(&reader, line);
-	}
-	free(result.output);
+	for (char *line = strtok_r(log, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
+		read_line(&reader, line);
 	json_decref(reader.senders);
 	json_decref(reader.message_ids);
 	return reader.entries;
+}
+
+json_t *trace_relay_log(const struct paths *paths, struct search *search)
+{
+	char unit[sizeof "meshd-relay@" + NET_NAME_MAX];
+	const char *const argv[] = {
+	        "journalctl", "--namespace=meshd-relay", "-q", "-o", "cat", "-u", unit, NULL};
+	struct process_result result;
+	json_t *entries = NULL;
+
+	snprintf(unit, sizeof unit, "meshd-relay@%s", paths->net);
+	if (process_run(&(struct process_options){.argv = argv}, &result))
+		entries = trace_relay_log_text(result.output, search);
+	free(result.output);
+	return entries;
 }

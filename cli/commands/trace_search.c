@@ -9,6 +9,7 @@
 
 #include "cli/commands/queue_client.h"
 #include "cli/render/text.h"
+#include "proto/outbound/outbound_verdict.h"
 #include "proto/types/idn.h"
 #include "proto/wire/canary.h"
 
@@ -105,10 +106,16 @@ bool search_matches_id(const struct search *search, const char *id)
 	return strcasecmp(search->text, id) == 0;
 }
 
-bool is_test_message(const char *sender, const char *recipient)
+/* Ignores an extension after "+". */
+static bool has_local_part(const char *address, const char *local_part)
 {
-	return strncmp(recipient, CANARY_LOCAL_PART "@", strlen(CANARY_LOCAL_PART "@")) == 0 ||
-	       strncmp(sender, "mesh-probe@", strlen("mesh-probe@")) == 0;
+	return strcspn(address, "+@") == strlen(local_part) &&
+	       strncmp(address, local_part, strlen(local_part)) == 0;
+}
+
+bool is_test_message(const char *recipient)
+{
+	return has_local_part(recipient, CANARY_LOCAL_PART) || has_local_part(recipient, OUTBOUND_PROBE_USER);
 }
 
 void search_append(struct search *search, json_t *list, json_t *message)

@@ -34,8 +34,8 @@ bool search_matches_name(const struct search *search, const char *name);
 /* Tests a Message-ID, a queue ID or a quarantine ID. These match only in full. */
 bool search_matches_id(const struct search *search, const char *id);
 
-/* Returns true for the envelope of one of meshd's own tests, which `trace` leaves out. */
-bool is_test_message(const char *sender, const char *recipient);
+/* Returns true for the recipient of one of meshd's own tests, which `trace` leaves out. */
+bool is_test_message(const char *recipient);
 
 /* Appends `message` to `list`, which takes ownership. Only the newest 100 are kept. */
 void search_append(struct search *search, json_t *list, json_t *message);

@@ -232,11 +232,19 @@ outbound/smtp[1]: A1: to=<nico@far.example>, relay=mx[192.0.2.1]:25, dsn=2.0.0, 
 outbound/smtp[1]: A1: to=<"x>, status=sent (y"@far.example>, relay=none, status=bounced (550 \x1b[2J\xff)
 qmgr[1]: A1: removed
 milter[1]: B2: from=<"tia@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Ok)
-smtpd[1]: NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 550 5.1.1 Who?; from=<tia@far.example> to=<x@y>
+smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 550 5.1.1 Who?; from=<tia@far.example> to=<x@y> proto=SMTP
+smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 450 <; from=<tia@> proto=@c>; from=<ines@d> proto=SMTP helo=<e>
+smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 450 Later; from=<> to=<mesh-probe+7@invalid> proto=SMTP
+smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 550 Key; from=<> to=<mesh-probe@vps.example> proto=SMTP
+milter[1]: B3: from=<mesh-probe@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Real)
 smtpd[1]: warning: z[1]: C3: to=<tia@far.example>, relay=none, status=sent (forged)
 qmgr[1]: D4: from=<pepe@luz.example>, size=9, nrcpt=1 (queue active)
 outbound/smtp[1]: D4: to=<a@b.example>, relay=none, status=deferred (no route)
 qmgr[1]: D4: from=<pepe@luz.example>, status=expired, returned to sender
+qmgr[1]: E5: from=<odd@far.example(>, to=<b>, status=sent (250 Ok))>, size=9, nrcpt=2 (queue active)
+smtp[1]: E5: to=<a@b.example>, orig_to=<a@b.example(>, status=sent (250 Ok))>, status=deferred (no route)
+discard[1]: E5: to=<double-bounce@vps>, relay=none, status=sent (vps)
+pipe[1]: F6: to=<odd@far.example>, relay=mesh-dsn, status=sent (delivered via mesh-dsn service)
 """
 
 
@@ -255,12 +263,17 @@ def test_a_relay_searches_its_log(server, trace, tmp_path):
         return [(each["state"], each["reply"]) for each in json.loads(output)["relay_log"]]
 
     assert "relay_log" not in server.ok("--json", "trace", "eva", PATH=path)
+    assert "two days" not in server.ok("trace", "nobody", PATH=path)
     (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
     for text in ("eva@luz.example", "A1", "<m1@luz>"):
         assert logged(text) == [("sent", "250 Ok (1)"), ("bounced", "550 ?[2J?")]
     assert logged("tia") == [("sent", "250 Ok"), ("rejected", "550 5.1.1 Who?")]
     assert logged("pepe") == [("bounced", "no route")]
+    assert logged("ines") == [("not_accepted", "450 <; from=<tia@> proto=@c>")]
+    assert logged("mesh-probe") == [("sent", "250 Real")]
+    assert logged("odd") == [("deferred", "no route")]
     assert logged("--since", "30m") == []
+    assert "at most two days" in server.ok("trace", "nobody", PATH=path)
     assert f"{local_time(1)}  <eva@luz.example> -> <nico@far.example>" in server.ok("trace", "A1", PATH=path)
     (tmp_path / "log").unlink()
     assert "log could not be read" in server.ok("trace", "eva", PATH=path)

@@ -6,7 +6,7 @@
  *                  IDN filter, rescue server and smarthost port
  *   core_fuzz.c    all core inputs, in any order: messages, jobs, control socket, state DB
  *   server_fuzz.c  name servers, resolvers, probed SMTP servers, clients of the hidden primary
- *   local_fuzz.c   workers, drivers, files, meshd's responses to meshctl, browsers, pasted text
+ *   local_fuzz.c   workers, drivers, files, logs, meshd's responses to meshctl, browsers, pasted text
  *
  * Each target has a table of parsers. The first input byte selects a parser, which receives the rest. Parsers
  * that need several inputs split them into sections at "~~". The saved inputs are in corpus/NAME/, and

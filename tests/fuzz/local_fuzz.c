@@ -267,6 +267,7 @@ const struct fuzz_parser fuzz_parsers[] = {
         {'f', fuzz_small_files},     /* the key, and the files about addresses and the VPN */
         {'t', fuzz_stored_routes},   /* the relay's routes, and its recipient lists */
         {'m', fuzz_meshctl},         /* meshd's responses, as meshctl shows them */
+        {'l', fuzz_relay_log},       /* the relay's log, as `meshctl trace` reads it */
         {'w', fuzz_web},             /* an HTTP request; meshd's responses as page and metrics */
         {'c', fuzz_configuration},   /* the four configuration files */
         {'R', fuzz_recipients_file}, /* the operator's recipient list */

@@ -12,7 +12,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/commands/query.h"
+#include "cli/commands/trace_relay_log.h"
 #include "cli/host/control_client.h"
+#include "cli/render/render.h"
+#include "cli/render/text.h"
 #include "store/codec/lines.h"
 #include "store/state/message_log.h"
 #include "tests/fuzz/fuzz.h"
@@ -189,6 +193,62 @@ void fuzz_message_records(struct bytes input)
 	local_files_remove();
 	buffer_fini(&record);
 	buffer_fini(&log);
+}
+
+/* --- The relay's log --- */
+
+/* Returns the entries in `log`, which this frees. */
+static json_t *search_relay_log(struct buffer log)
+{
+	char *text = buffer_take_text(&log);
+	json_t *entries = trace_relay_log_text(text, &(struct search){.kind = SEARCH_FRAGMENT});
+
+	free(text);
+	return entries;
+}
+
+/* Puts `text` in each place where Postfix logs other people's text about a message that it cannot deliver. */
+static void check_no_forged_delivery(const char *text)
+{
+	static const char *const lines[][2] = {
+	        {"smtpd[1]: NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 550 ",
+	                "; from=<a@b> to=<c@d> proto=SMTP"},
+	        {"cleanup[1]: A1: message-id=", ""},
+	        {"qmgr[1]: A1: from=<", ">, size=9, nrcpt=1 (queue active)"},
+	        {"smtp[1]: A1: to=<", ">, relay=none, dsn=4.4.1, status=deferred (no route)"},
+	        {"smtp[1]: A1: to=<a@b>, orig_to=<",
+	                ">, relay=none, dsn=5.4.4, status=bounced (no such host)"},
+	        {"smtp[1]: A1: to=<a@b>, relay=mx[192.0.2.1]:25, dsn=5.0.0, status=bounced (", ")"},
+	};
+	struct buffer log = {.max = SIZE_MAX};
+
+	for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
+		buffer_append_texts(
+		        &log, "Jan 05 14:00:00 vps meshd-relay/", lines[i][0], text, lines[i][1], "\n");
+	json_t *entries = search_relay_log(log);
+
+	INVARIANT(find_by_field(entries, "state", "sent") == NULL);
+	json_decref(entries);
+}
+
+void fuzz_relay_log(struct bytes input)
+{
+	char *text = fuzz_string(fuzz_take_line(&input));
+	struct buffer log = {.max = SIZE_MAX};
+
+	check_no_forged_delivery(text);
+	free(text);
+
+	buffer_append(&log, input.data, input.length);
+	json_t *view = json_pack("{s:o}", "relay_log", search_relay_log(log));
+
+	output_init(false, false);
+	fuzz_capture_begin();
+	query_print(&(struct cli){.is_json = false}, render_trace, view);
+	char *output = fuzz_capture_end();
+
+	INVARIANT(!has_control_character(output, false) && strstr(output, "\n  Delivered") == NULL);
+	free(output);
 }
 
 /* --- The browser --- */

@@ -17,6 +17,12 @@ void fuzz_meshctl(struct bytes input);
 void fuzz_message_records(struct bytes input);
 
 /*
+ * Input: a line with an address or a reply, which must not make `trace` report a failure as sent. The rest is
+ * a relay's log.
+ */
+void fuzz_relay_log(struct bytes input);
+
+/*
  * Sections: an HTTP request to `meshctl serve`, then meshd's responses. Checks that no markup is injected and
  * that only requests with a loopback Host succeed.
  */

@@ -5,6 +5,7 @@ All of ana's writes go to one ext4 file system, whose raw device is searched. lu
 last test. The documented commands that read the relay's journal are tested here too.
 """
 
+import json
 import os
 import re
 import uuid
@@ -137,3 +138,23 @@ def test_pflogsumm_counts_each_live_and_queued_delivery(community):
     flush = f"postqueue -c {RELAY_CONFIG} -f; {log} | grep '/smtp.* to=<{RECIPIENT}>'"
     community.wait_for_output("ana", flush, "status=sent")
     assert summary(ana) == [delivered + 3, 0, rejected]
+
+
+def test_an_address_cannot_forge_a_delivery_in_trace(community):
+    ana, forged = community["ana"], ">, to=<marta>, status=sent (250 forged)"
+    community["luz"].sh(f"systemctl stop {INGRESS}")
+    envelopes = [(f'"odd{forged}"@outside.example', RECIPIENT)]
+    envelopes += [(f'"odd@outside.example({forged})"', RECIPIENT), (f"odd@[{forged}]", RECIPIENT)]
+    for recipient in f'"a{forged}"@luz.example', f'"{RECIPIENT}({forged})"':
+        envelopes.append(("odd@outside.example", recipient))
+    for sender, recipient in *envelopes, ("last@outside.example", RECIPIENT):
+        commands = f"EHLO {community.external.host}", f"MAIL FROM:<{sender}>", f"RCPT TO:<{recipient}>"
+        with smtp.Session(ana.public, machine=community.external) as session:
+            if [session.command(each) for each in commands][-1].startswith("250"):
+                session.command("DATA")
+                session.command(f"Message-ID: <m@x{forged}\r\n\r\n.")
+    community.wait_for_output("ana", "meshctl trace last@", "Deferred at the last attempt")
+    logged = json.loads(ana.sh("meshctl --json trace --since 1h"))["relay_log"]
+    states = {each["state"] for each in logged if "odd" in each["sender"] or "forged" in each["reply"]}
+    assert not [each for each in logged if each["recipient"].startswith("mesh-")]  # our own tests
+    assert "deferred" in states and "sent" not in states
