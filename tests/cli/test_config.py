@@ -151,9 +151,10 @@ def test_scripts_get_meshd_conf_with_line_feeds(server, line_end):
     clean = conf.read_bytes()
     server.stub_script("undo.sh", 'grep -x "exit ana" "$etc/meshd.conf"')
     server.stub_script("setup/web.sh", 'grep -x "exit ana" "$etc/meshd.conf"\n')
+    server.stub_script("id", "#!/bin/sh\necho 0\n")
     for command in ("undo", "--yes"), ("setup", "web", "--yes"):
         conf.write_bytes((clean + b"exit ana\n").replace(b"\n", line_end))
-        assert "exit ana\n" in server.run(*command)[1]
+        assert "exit ana\n" in server.run(*command, PATH=f"{server.share}:/usr/bin:/bin")[1]
         assert conf.read_bytes() == clean + b"exit ana\n"
 
 
