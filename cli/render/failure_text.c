@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/render/failure_text.h"
 
+#include <string.h>
+
 #include "cli/common/i18n.h"
 #include "cli/render/text.h"
 
@@ -66,4 +68,13 @@ struct reason_label reason_label(const json_t *object)
 		return failure_label(field_text(object, "failure"), field_text(object, "subject"));
 	snprintf(label.text, sizeof label.text, "%s", field_text(object, "reason"));
 	return label;
+}
+
+const char *logged_reply_text(const char *reply)
+{
+	for (const struct code_text *row = failure_texts; row->code != NULL; row++) {
+		if (strcmp(row->code, reply) == 0)
+			return _(row->text);
+	}
+	return reply;
 }

@@ -16,3 +16,6 @@ struct reason_label {
  * "failure", returns the "reason" field unchanged, or "".
  */
 struct reason_label reason_label(const json_t *object);
+
+/* Returns the translated text if a logged `reply` is one of our failure codes, or else `reply` itself. */
+const char *logged_reply_text(const char *reply);

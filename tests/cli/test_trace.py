@@ -160,6 +160,11 @@ def test_since_alone_lists_everything_from_the_start_of_yesterday(search):
     assert "Delivered" in screen and "Rejected" not in screen
 
 
+@pytest.mark.parametrize("logged, shown", [("no-route", "no route to host"), ("451 No: timeout",) * 2])
+def test_says_in_words_why_no_exit_took_a_message(search, logged, shown):
+    assert f"> {shown}" in search([{**SENT, "outcome": "send-deferred", "reply": logged}], "eva")
+
+
 def local_time(hours_ago):
     return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(NOW - hours_ago * HOUR))
 
