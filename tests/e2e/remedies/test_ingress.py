@@ -171,8 +171,12 @@ def test_the_server_is_on_another_machine(community, operator):
     operator.repair("luz")
     assert_client_is_visible(community)
 
-    # The remote server also receives the postmaster's copy of an undeliverable alert.
+    def count_alerts():
+        return sum("\nSubject: [ALERT " in message.text for message in mailbox_messages(box))
+
+    # The remote server also receives the postmaster's alerts.
+    box.sh(f"postconf -e myorigin={LUZ}; systemctl reload postfix")  # keeps the postmaster's alias local
+    earlier = count_alerts()
     request = '{"subjects": ["vpn_down"], "kind": "firing", "wants_local_copy": true}'
-    assert "postmaster-only" in community["luz"].sh(
-        f"echo '{request}' | meshd --net {NET} --job alert 2>&1", check=False
-    )
+    community["luz"].sh(f"echo '{request}' | meshd --net {NET} --job alert")
+    wait_until("the postmaster has the alert", lambda: count_alerts() > earlier)
