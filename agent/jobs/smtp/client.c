@@ -239,15 +239,19 @@ void smtp_close(struct smtp_session *session)
 /* --- TLS --- */
 
 /*
- * Pads TLS data records to TLS_PADDING bytes. Some VPNs drop only large packets, so unpadded probes would
- * pass while real mail hangs. The handshake is not padded, which makes this failure recognizable as a timeout
- * on the first command.
+ * Pads the first TLS data record to TLS_PADDING bytes. Some VPNs drop only large packets, so unpadded probes
+ * would pass while real mail hangs. The handshake is not padded, which makes this failure recognizable as a
+ * timeout on the first command.
  */
-static size_t pad_record(SSL *tls, int type, size_t length, void *unused)
+static size_t pad_record(SSL *tls, int type, size_t length, void *argument)
 {
+	struct smtp_session *session = argument;
+
 	(void)tls;
-	(void)unused;
-	return type == SSL3_RT_APPLICATION_DATA && length < TLS_PADDING ? TLS_PADDING - length : 0;
+	if (type != SSL3_RT_APPLICATION_DATA || session->has_padded)
+		return 0;
+	session->has_padded = true;
+	return length < TLS_PADDING ? TLS_PADDING - length : 0;
 }
 
 static SSL_CTX *create_context(void)
@@ -270,6 +274,7 @@ static enum smtp_status tls_handshake(struct smtp_session *session, SSL_CTX *con
 
 	session->tls = SSL_new(context);
 	SSL_CTX_free(context);
+	SSL_set_record_padding_callback_arg(session->tls, session);
 	tls_attach(session->tls, session->socket_fd, &session->tls_reads);
 	if (server_name != NULL) {
 		struct domain_name copy; /* OpenSSL's macro casts const away */

@@ -36,7 +36,7 @@ struct smtp_session {
 	/* Private. */
 	int socket_fd;
 	unsigned tls_reads; /* for tls_attach() */
-	bool is_broken;
+	bool is_broken, has_padded;
 	int64_t deadline_ms, step_deadline_ms;
 	uint8_t input[SMTP_LINE_SIZE];
 	size_t input_length;
