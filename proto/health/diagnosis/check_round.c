@@ -18,6 +18,7 @@ struct progress {
 	const struct health_inputs *inputs;
 	const struct path_checks *checks;
 	int64_t elapsed_ms;
+	bool is_diagnosis_outdated;
 };
 
 static bool server_is_pending(const struct progress *progress)
@@ -88,8 +89,8 @@ static bool relays_are_pending(const struct progress *progress)
 {
 	int64_t wait_ms = depends_on_a_report(progress->checks) ? BAD_REPORT_WAIT_MS : REPORT_WAIT_MS;
 
-	return progress->elapsed_ms < wait_ms || is_probing_our_relay(progress->ctx, progress->inputs) ||
-	       awaits_canaries(progress);
+	return progress->is_diagnosis_outdated || progress->elapsed_ms < wait_ms ||
+	       is_probing_our_relay(progress->ctx, progress->inputs) || awaits_canaries(progress);
 }
 
 static const struct {
@@ -110,16 +111,24 @@ void check_round_start(struct check_round *round, int64_t now_ms)
 		round->is_pending[test] = true;
 }
 
-void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
+/* An old failure of the server or in DNS hides the later stages, on which the relay test's wait depends. */
+static bool awaits_early_stages(const struct check_round *round)
+{
+	return round->is_pending[TEST_SERVER] || round->is_pending[TEST_DNS];
+}
+
+bool check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks)
 {
-	struct progress progress = {ctx, inputs, checks, ctx->now.mono_ms - round->started_ms};
+	struct progress progress = {
+	        ctx, inputs, checks, ctx->now.mono_ms - round->started_ms, awaits_early_stages(round)};
 
 	for (enum check_test test = 0; test < CHECK_TESTS; test++) {
 		if (round->is_pending[test] && !tasks_are_checking(ctx, tests[test].lane))
 			round->is_pending[test] =
 			        tests[test].is_pending != NULL && tests[test].is_pending(&progress);
 	}
+	return progress.is_diagnosis_outdated && !awaits_early_stages(round);
 }
 
 const char *check_test_name(enum check_test test)

@@ -28,8 +28,11 @@ struct check_round {
 /* Starts a round at `now_ms`, restarting any round in progress. */
 void check_round_start(struct check_round *round, int64_t now_ms);
 
-/* Marks finished tests. Run the monitors and path checks first. */
-void check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
+/*
+ * Marks finished tests. Run the monitors and path checks first. Returns true if the path checks must be
+ * recomputed before the next call, because the server and DNS tests have just finished.
+ */
+bool check_round_run(struct check_round *round, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks);
 
 /* Returns the stable name of `test`, as in JSON. Static storage. */

@@ -51,7 +51,30 @@ static void the_ingress_gets_100_seconds_for_a_new_probe(void **state)
 	assert_in_range(seconds_for(TEST_SERVER), 100, 102);
 }
 
+/* The relays' outdated reports only matter once the slower probe has shown that the server is back. */
+static void waits_for_the_relays_after_a_slow_probe_clears_a_failure(void **state)
+{
+	(void)state;
+	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_DOWN;
+	cluster.nodes[ANA].home_status = cluster.nodes[EVA].home_status = HOME_UNREACHABLE;
+	cluster_run(120);
+	cluster.nodes[LUZ].probe_age_s = 3;
+	cluster_run(2);
+	assert_int_equal(cluster_view(LUZ).domains[0].diagnosis.code, FINDING_MTA_DOWN);
+
+	cluster.nodes[LUZ].ingress.report.server = SERVER_STATE_OK;
+	cluster_wait(4);
+	assert_false(cluster_view(LUZ).check_round->is_pending[TEST_SERVER]);
+	assert_true(cluster_view(LUZ).check_round->is_pending[TEST_RELAYS]);
+
+	cluster.nodes[ANA].home_status = cluster.nodes[EVA].home_status = HOME_GOOD;
+	for (int i = 0; i < 120 && cluster_view(LUZ).check_round->is_pending[TEST_RELAYS]; i++)
+		cluster_wait(1);
+	assert_int_equal(cluster_view(LUZ).domains[0].diagnosis.code, FINDING_NONE);
+}
+
 UNIT_MAIN(CLUSTER_TEST(waits_for_canary_results),
         CLUSTER_TEST(relays_get_12_seconds_to_withdraw_a_bad_report),
         CLUSTER_TEST(skips_canaries_while_mail_server_is_failing),
+        CLUSTER_TEST(waits_for_the_relays_after_a_slow_probe_clears_a_failure),
         CLUSTER_TEST(the_ingress_gets_100_seconds_for_a_new_probe))
