@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Upgrades a home whose dns_command works, and its two relays, from 2.6 to the package given by --deb.
+"""Upgrades a home whose dns_command works, and its two relays, from --release to the package given by --deb.
 
-2.6 introduced that setting, and ran the command only to change DNS. Later versions also test it after a
-start, which must neither disturb the records nor raise an alert. dev/platforms runs this test.
+meshd tests the command after a start, which must neither disturb the records nor raise an alert. The release
+must be 2.6 or later, to have that setting. dev/platforms runs this test.
 """
 
 import time
@@ -53,8 +53,8 @@ zone:
 
 
 @pytest.fixture(scope="module")
-def c():
-    with community.booted(package_of(DIRECTORY / "2.6")) as c:
+def c(pytestconfig):
+    with community.booted(package_of(DIRECTORY / pytestconfig.getoption("--release"))) as c:
         yield c
 
 
