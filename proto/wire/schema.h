@@ -11,8 +11,8 @@
  * MessagePack stores fields in table order, and the reader skips any appended by a later version (SPEC 13.1).
  * JSON stores them by name.
  *
- * To add a field to a released record, put it at the end of the table and set `is_appended`. In data from
- * older peers, files and scripts it reads as zero (0, false or empty), so zero must mean the old behavior.
+ * To add a field to a record that a release has stored or sent to peers, put it at the end of the table and
+ * set `is_appended`. In older data it reads as zero (0, false or empty), so zero must mean the old behavior.
  * MessagePack omits trailing appended fields that are zero, so a record that uses nothing new encodes exactly
  * as before.
  */
