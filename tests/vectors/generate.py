@@ -119,7 +119,7 @@ def cards():
     yield "luz", "valid", card()
     yield "static-routes", "valid", card(1, "lan.ana.example\n")
     yield "next-mx-key", "valid", card(0, "", 1)
-    yield "converts-idns", "valid", card(0, "", 0, 1)
+    yield "reserved-key", "valid", card(0, "", 0, 1)
     yield "later-values", "valid", card(0, "", 0, 0, *LATER)
     yield "reserved-flag-bits", "valid", card(relays=2**40 + 1)
     yield "no-pool", "valid", card(pools="")

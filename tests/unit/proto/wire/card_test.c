@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/wire/card.h"
+#include "proto/wire/record.h"
 #include "tests/unit/support/vectors.h"
 
 /* luz's card from SPEC 14. */
@@ -71,6 +72,18 @@ static void the_parser_survives_truncation_and_bit_flips(void **state)
 	}
 }
 
+/* SPEC 4.4. A new field at key 26 would take its value from stored cards. */
+static void a_card_with_the_reserved_key_reads_like_one_without(void **state)
+{
+	static struct vector stored;
+	struct card card;
+
+	(void)state;
+	vector_load("cards.txt", "reserved-key", &stored);
+	assert_int_equal(card_decode(vector_bytes(&stored), false, &card), RESULT_OK);
+	assert_true(record_equal(&card_schema, &card, &luz));
+}
+
 static void a_signed_card_with_one_invalid_field_is_rejected(void **state)
 {
 	const struct address loopback = {ADDRESS_V4_BYTES, {127, 0, 0, 1}};
@@ -113,5 +126,6 @@ static void next_hops_are_compared_by_address_port_and_used_pins(void **state)
 
 #define WITH_VECTOR(test) cmocka_unit_test_setup(test, load_vector)
 UNIT_MAIN(WITH_VECTOR(vector_round_trips), WITH_VECTOR(the_parser_survives_truncation_and_bit_flips),
+        WITH_VECTOR(a_card_with_the_reserved_key_reads_like_one_without),
         WITH_VECTOR(a_signed_card_with_one_invalid_field_is_rejected),
         WITH_VECTOR(next_hops_are_compared_by_address_port_and_used_pins))
