@@ -15,7 +15,7 @@
  * gettext ignores LANGUAGE while the locale is named "C" and, since glibc 2.39, "C.UTF-8" (glibc bug 16621).
  * That is often the only locale there is. A name that starts with a slash is a path relative to the locale
  * directory (glibc manual, "Locale Names"), so this loads the same locale under a name that gettext accepts.
- * cli/scripts/lib.sh does the same.
+ * cli/scripts/lib.d/messages.sh does the same.
  */
 #define FALLBACK_LOCALE "/C.UTF-8"
 

@@ -5,7 +5,7 @@
  *
  * A command meant for another machine must not get the option, because the network may have a different name
  * there. Write such a command as "{remote}meshctl COMMAND", in translations too. The marker is never printed.
- * translate() in cli/scripts/lib.sh does the same for the scripts.
+ * translate() in cli/scripts/lib.d/messages.sh does the same for the scripts.
  */
 #pragma once
 

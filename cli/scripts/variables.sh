@@ -49,10 +49,12 @@ export disk_free_min_mb # a disk with less free space counts as full
 
 # --- Shared between scripts, and described in the file named ---
 
-export tab newline part check missing journal_dir acme_options rollback_file          # lib.sh
-export vpn_interface vpn_directory vpn_unit tinc_drop_in                              # lib.sh
-export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_TABLE # lib.sh
-export relay_sts_cache                                                                # lib.sh
+export tab newline                                                                    # lib.sh
+export part check missing journal_dir                                                 # lib.d/plan.sh
+export acme_options                                                                   # lib.d/certificates.sh
+export vpn_interface vpn_directory vpn_unit tinc_drop_in                              # lib.d/vpn.sh
+export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_TABLE # lib.d/relay.sh
+export relay_sts_cache rollback_file                                                  # lib.d/relay.sh
 export depth status vpn_device is_slow needs                                          # doctor.sh
 export firewall_fix front_end is_undecided                                            # firewall.sh
 export name_server software server_program account nsd_conf knot_conf                 # name-server.sh

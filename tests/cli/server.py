@@ -94,7 +94,7 @@ class Server:
         stubs = self.prefix / "share"
         if self.share != stubs:
             stubs.mkdir()
-            for shared in ("lib.sh", "name-server.sh", "paths.sh", "locale"):
+            for shared in ("lib.d", "lib.sh", "name-server.sh", "paths.sh", "locale"):
                 (stubs / shared).symlink_to(self.share / shared)
             self.share = stubs
         (stubs / name).parent.mkdir(exist_ok=True)

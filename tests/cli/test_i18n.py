@@ -14,7 +14,7 @@ SPANISH = "es_AR.UTF-8"
 def run_lib(server, code, language):
     """Runs shell code after lib.sh, as undo.sh does."""
     environment = {"PATH": "/usr/bin:/bin", "LANG": language, "MESHD_LOCALEDIR": f"{server.share}/locale"}
-    command = ["sh", "-c", f". {server.share}/lib.sh\n{code}", "sh", "--dry-run"]
+    command = ["sh", "-c", f"share={server.share}; . $share/lib.sh\n{code}", "sh", "--dry-run"]
     return subprocess.run(command, env=environment, capture_output=True, encoding="utf-8", check=True).stdout
 
 

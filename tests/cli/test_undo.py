@@ -2,7 +2,6 @@
 """undo.sh with journals written by hand, and with stubs for the MTA's programs."""
 
 import re
-import shutil
 import subprocess
 
 import pytest
@@ -38,9 +37,8 @@ def undo(build, tmp_path):
 
 
 def test_works_after_package_removal(undo, tmp_path):
-    (names,) = re.findall("cp (.*) /etc/meshd", (SOURCE / "debian/meshd.prerm").read_text())
-    for name in names.split():
-        shutil.copy(f"{undo.share}/{name}", tmp_path)
+    (arguments,) = re.findall("cp (.*) /etc/meshd", (SOURCE / "debian/meshd.prerm").read_text())
+    subprocess.run(["cp", *arguments.split(), tmp_path], cwd=undo.share, check=True)
     undo.share = tmp_path
     done = undo.run("dns")
     assert done.returncode == 0, done.stderr

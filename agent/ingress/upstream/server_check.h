@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * `meshd-ingress --test-server`: runs the daemon's checks once against a local mail server, for `meshctl
- * setup` and `meshctl doctor`. See test_server in cli/scripts/lib.sh for the JSON output.
+ * setup` and `meshctl doctor`. See test_server in cli/scripts/lib.d/queries.sh for the JSON output.
  */
 #pragma once
 
