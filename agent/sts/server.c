@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/tls_audit.h"
+#include "agent/jobs/sts_policy.h"
 #include "agent/net/socketmap.h"
 #include "agent/sts/cache.h"
 #include "agent/sts/records.h"
@@ -46,7 +46,7 @@ static struct tls_audit fetch(struct dns_client *client, const char *domain, cha
 	int64_t left_ms = client->deadline_ms - blocking_now_ms();
 
 	if (addresses != NULL && left_ms > 0)
-		tls_audit_fetch_policy(&fetched, domain,
+		sts_policy_fetch(&fetched, domain,
 		        &(struct policy_fetch){CURL_PROGRAM, addresses, (unsigned)left_ms, UINT_MAX});
 	free(addresses);
 	return fetched;

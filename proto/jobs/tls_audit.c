@@ -114,3 +114,16 @@ struct tlsa_text tlsa_text(const char *host, const uint8_t *pin)
 		snprintf(text.value + strlen(text.value), sizeof "ff", "%02x", pin[i]);
 	return text;
 }
+
+struct tls_host *tls_audit_add_host(struct tls_audit *tls, const char *name, unsigned hosts_max)
+{
+	struct tls_host *host = unconst(tls_audit_find_host(tls, name));
+
+	if (host != NULL)
+		return host;
+	if (tls->host_count == hosts_max)
+		return NULL;
+	host = array_add(&tls->hosts, &tls->host_count, sizeof *host);
+	snprintf(host->name, sizeof host->name, "%s", name);
+	return host;
+}

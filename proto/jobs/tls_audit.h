@@ -105,6 +105,9 @@ struct tls_audit {
 /* Returns the host called `name`, or NULL. */
 const struct tls_host *tls_audit_find_host(const struct tls_audit *tls, const char *name);
 
+/* Returns the entry for `name`, adding it if necessary, or NULL if the list is full. */
+struct tls_host *tls_audit_add_host(struct tls_audit *tls, const char *name, unsigned hosts_max);
+
 /* Returns true if a policy's "mx" line covers `name`. A wildcard stands for one label (RFC 8461 4.1). */
 bool sts_pattern_matches(const char *pattern, const char *name);
 

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Fetches and parses an MTA-STS policy, for the audit of a local domain and for an exit's lookups. Blocking.
+ */
+#pragma once
+
+#include "proto/jobs/tls_audit.h"
+
+/*
+ * Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. The policy is unreadable if `tls`
+ * would have more than `hosts_max` hosts. Overwrites `text`.
+ */
+void sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max);
+
+struct policy_fetch {
+	const char *curl;      /* the program */
+	const char *addresses; /* for curl's --resolve, or NULL to let it look up the policy host */
+	unsigned timeout_ms;
+	unsigned hosts_max; /* for sts_policy_read() */
+};
+
+/*
+ * Fetches the domain's policy and reads it into `tls`, or else sets `tls->sts_reason`. Accepts only status
+ * 200 and at most 64 KiB, and follows no redirects (RFC 8461 3.3).
+ */
+void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch);
