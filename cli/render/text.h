@@ -1,50 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Helpers for all renderers: reading meshd's JSON and laying out text for an 80-column terminal.
- *
- * meshctl often runs as root and meshd does not, so the JSON is untrusted. A field that is missing or has the
- * wrong type is treated as empty.
+ * Turns values into short texts: names, times, states and message templates. Every renderer also reads JSON
+ * and lays out text, so this header includes fields.h and layout.h.
  */
 #pragma once
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdio.h>
-
-enum { SCREEN_WIDTH = 78 };
-
-/*
- * These return the field `name` of `object`, or else "", 0 or false. `object` may be NULL. Strings are
- * borrowed.
- */
-const char *field_text(const json_t *object, const char *name);
-long long field_integer(const json_t *object, const char *name);
-bool field_flag(const json_t *object, const char *name);
-
-/* Tests whether the field `name` of `object` is the string `value`. */
-bool field_equals(const json_t *object, const char *name, const char *value);
-
-/* Returns the first object in `list` whose field `name` is the string `value`, or NULL. */
-const json_t *find_by_field(const json_t *list, const char *name, const char *value);
-
-/* Returns true if the array `list` has an item that equals `wanted`. */
-bool list_contains(const json_t *list, const json_t *wanted);
-
-/* Returns true if `word` is one of `words`, which end with NULL. */
-bool words_contain(const char *const *words, const char *word);
-
-/* Returns the field `name` of `object` if it is an object itself, else NULL. */
-json_t *field_object(const json_t *object, const char *name);
-
-/*
- * Sanitizes an untrusted string for use in a command that we tell the operator to run. Returns `text` if it
- * looks like a name, domain, address, key or ID, or is the DNS root "."; otherwise returns "?". The result is
- * a single word that cannot be an option or a path, or inject shell or sed commands.
- */
-const char *command_word(const char *text);
-
-/* Returns command_word() of the field `name` of `object`. */
-const char *field_word(const json_t *object, const char *name);
+#include "cli/render/fields.h"
+#include "cli/render/layout.h"
 
 /* A string returned by value. `member_label(member).text` lives until the end of the full expression. */
 struct label {
@@ -68,30 +30,6 @@ struct label time_label(long long unix_s, bool with_seconds);
 
 /* Returns `text`, quoted if necessary, as one word of a printed command. The caller frees it. */
 char *shell_word_new(const char *text);
-
-/* Returns the columns that `length` bytes of UTF-8 take when printed. Style markers take none. */
-int text_width(const char *text, size_t length);
-
-/*
- * Prints `text` and a newline, word-wrapped. The cursor must be at `column`, where later lines also start.
- * Lines that begin with a space are commands or DNS records. They are never wrapped, so they can be pasted.
- */
-void print_wrapped(FILE *out, int column, const char *text);
-
-/* Like print_wrapped(), but starts at the beginning of a line. Prints nothing if `text` is empty. */
-void print_indented(FILE *out, int column, const char *text);
-
-/* Like print_wrapped(), but replaces the first "%s" in `text` with `value`. `text` may be untrusted. */
-void print_wrapped_with(FILE *out, int column, const char *text, const char *value);
-
-/*
- * Prints untrusted text, indented by `column`. Every line starts with "> " and fits the screen, so that no
- * part of it can be mistaken for our own output.
- */
-void print_quotation(FILE *out, int column, const char *text);
-
-/* Prints `text`, padded to `columns` with at least one space. printf() would count bytes, not characters. */
-void print_cell(FILE *out, const char *text, int columns);
 
 /* Returns the STYLE_ color (output.h) for a server, domain or stage state. Unknown states are yellow. */
 const char *state_style(const char *state);
