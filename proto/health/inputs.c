@@ -222,3 +222,8 @@ struct mx_record health_mx_record(const struct mx_status *status)
 	snprintf(record.host, sizeof record.host, "%s", status->host);
 	return record;
 }
+
+bool health_relays_for_friends(const struct context *ctx, const struct health_inputs *inputs)
+{
+	return inputs->routes->count > 0 || health_serves_a_friend(ctx, inputs);
+}

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "proto/health/warnings/summary.h"
 #include "proto/util/alloc.h"
 
 static bool should_alert(const struct finding *finding)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Warnings cover every problem other than a local domain's diagnosis. This module also summarizes both for
- * the headline of `meshctl status`.
+ * Warnings cover every problem other than a local domain's diagnosis. summary.h combines both.
  *
  * Other members have limited influence here (SPEC 12.2). A warning based on a peer's report identifies that
  * peer and clears when the report is no longer repeated. The few warnings that non-friends can cause are
@@ -24,27 +23,6 @@ struct warnings {
 	struct health_timer timer;
 };
 
-enum health_state {
-	HEALTH_UNCONFIGURED,    /* no role, or the MX of a new domain is not set yet */
-	HEALTH_PUBLISHING,      /* only a publisher */
-	HEALTH_RELAYING,        /* a relay without local domains */
-	HEALTH_NEEDS_ATTENTION, /* publishing or relaying, with a warning of SEVERITY_ACTION */
-	HEALTH_MAIL_ARRIVES,    /* each local domain has passed all stages of its path check */
-	HEALTH_UNTESTED,        /* no local domain is broken, but at least one is untested; see `cause` */
-	HEALTH_FAILING,         /* a domain is broken or a warning is critical; see `cause` */
-	HEALTH_STATES
-};
-
-struct health_summary {
-	enum health_state state;
-	/*
-	 * The finding behind HEALTH_UNTESTED, HEALTH_FAILING or `step`, or FINDING_LEAVING; otherwise NULL.
-	 * Valid until the next check.
-	 */
-	const struct finding *cause;
-	enum setup_step step;
-};
-
 /* Frees the contents of `warnings`. */
 void warnings_fini(struct warnings *warnings);
 
@@ -61,7 +39,3 @@ int64_t warnings_deadline(const struct warnings *warnings);
  */
 const struct finding *warnings_root_cause(const struct warnings *warnings, const struct context *ctx,
         const struct health_inputs *inputs, const struct finding *finding);
-
-/* Returns the overall state of this server. */
-struct health_summary health_summarize(const struct warnings *warnings, const struct context *ctx,
-        const struct health_inputs *inputs, const struct path_checks *checks);
