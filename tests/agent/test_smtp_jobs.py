@@ -128,6 +128,22 @@ def test_trusts_reply_from_home_with_pinned_key(job, pin):
     assert probe_home(job, pin, scripted({"NOOP": "451 4.3.0 No"})) == "deferred 451 4.3.0 No\n"
 
 
+def test_probe_pads_only_its_first_tls_record(job, pin):
+    """One large packet finds a VPN that drops them. More would only add to the idle traffic."""
+    sizes = []
+
+    def measure_records(connection):
+        with socket.fromfd(connection.fileno(), connection.family, connection.type) as encrypted:
+            connection.sendall(b"220 ingress.invalid\r\n")
+            while header := encrypted.recv(5, socket.MSG_PEEK | socket.MSG_WAITALL):
+                sizes.append(int.from_bytes(header[3:], "big"))
+                connection.recv(4096)
+                connection.sendall(b"250 2.0.0 Ok\r\n")
+
+    assert probe_home(job, pin, measure_records) == "ok\n"
+    assert sizes[0] > 1500 and max(sizes[1:]) < 100, sizes
+
+
 def test_home_announces_its_size_limit(job, pin):
     """SPEC 9.2"""
     next_hop = {"address": OTHER, "home": {"port": 25, "pins": [pin]}}
