@@ -7,7 +7,8 @@ import dns.message
 import pytest
 
 from tests.support.build import SOURCE
-from tests.tools.bench import page, plot, quick_start, report
+from tests.tools.bench import page, quick_start, report
+from tests.tools.bench.names import EXIM, OURS, PEERS, POSTFIX, REUSING, TUNNEL
 from tests.tools.bench.report import RATIO, Figure
 
 
@@ -16,28 +17,71 @@ def test_no_figure_was_edited_by_hand():
     assert not stale, "run: python3 -m tests.tools.bench.page"
 
 
+def block(text, name):
+    return text.partition(f"<!-- {name} -->")[2].partition("<!-- end -->")[0].strip()
+
+
+def workload(key, ours, stock, reusing):
+    return report.against_best_postfix(key, {OURS: ours, POSTFIX: stock, REUSING: reusing}, key)
+
+
 def test_readmes_give_the_time_to_the_mailbox_and_its_costs():
-    sides = dict.fromkeys(plot.PEERS, 500) | {plot.OURS: 87.5, plot.REUSING: 148}
-    waits = dict.fromkeys(plot.PEERS, 600) | {plot.OURS: 120, plot.REUSING: 7.06}
+    sides = dict.fromkeys(PEERS, 500) | {OURS: 87.5, REUSING: 148}
+    waits = dict.fromkeys(PEERS, 600) | {OURS: 120, REUSING: 7.06}
     figures = [
         Figure("Time", 87.5, "ms", key="delivered", sides=sides),
         Figure("Wait", 120, "ms", key="accepted", sides=waits),
         Figure("CPU", 1.24, RATIO, key="cpu_starttls_reuse", sides=sides),
+        workload("50_mb", 5.05, 5, 6),
+        workload("100_recipients", 5.25, 1, 0.5),
+        workload("backlog", 124, 100, 40),
+        Figure("Home with tinc: memory", 14.4, "MiB"),
+        Figure("Home with tinc: network traffic", 1200, "MB/day"),
     ]
     texts = page.documents({"relay": page.Result(figures, [], "Measured today.")})
-    assert all(text in texts[SOURCE / "README.md"] for text in ("87.5 ms", "148 ms", "1.24 times"))
-    assert all(text in texts[SOURCE / "README.es.md"] for text in ("87,5 ms", "148 ms", "1,24 veces"))
-    assert "120 ms, compared with 7.06 ms" in texts[SOURCE / "README.md"]
-    assert "120 ms, frente a 7,06 ms" in texts[SOURCE / "README.es.md"]
+    english, spanish = (block(texts[SOURCE / name], "figures") for name in ("README.md", "README.es.md"))
+    for value in (
+        "87.5 ms",
+        "148 ms",
+        "1.24 ",
+        "120 ms",
+        "7.06 ms",
+        "1.01 ",
+        "10.5 ",
+        "3.1 ",
+        "14.4 ",
+        "1,200 ",
+    ):
+        assert value in english and value.translate(str.maketrans(",.", ".,")) in spanish
 
 
-def test_users_see_each_relays_figure_and_only_developers_see_the_target():
-    sides = {plot.OURS: 12.5, plot.POSTFIX: 10.1, plot.REUSING: 7.25, plot.EXIM: 15, plot.TUNNEL: 5.5}
-    figure = Figure("CPU", 1.24, RATIO, at_most=1.1, key="cpu_starttls_postfix", sides=sides)
-    texts = page.documents({"relay": page.Result([figure], [], "Measured today.")})
-    assert "| 12.5 | 10.1 | 7.25 | 15 | 5.5 |\n\nMeasured today." in texts[page.SUMMARY_PAGE]
-    assert "at most" not in texts[page.SUMMARY_PAGE]
-    assert "| **1.24×: missed** | at most 1.1 |" in texts[page.DETAILS_PAGE]
+def test_the_comparison_has_each_relays_figure():
+    sides = {OURS: 12.5, POSTFIX: 10.1, REUSING: 7.25, EXIM: 15, TUNNEL: 5.5}
+    figure = Figure("CPU", 1.24, RATIO, at_most=1.3, key="cpu_starttls_postfix", sides=sides)
+    text = page.documents({"relay": page.Result([figure], [], "Measured today.")})[page.PAGE]
+    assert block(text, "comparison").endswith("| 12.5 | 10.1 | 7.25 | 15 | 5.5 |")
+    assert "| CPU | 1.24× | at most 1.3 |" in block(text, "relay")
+    assert block(text, "runs") == "- Measured today. Suites: `relay`."
+    assert block(text, "workloads") == page.NOT_RECORDED
+
+
+def test_a_workload_is_compared_with_the_faster_postfix_and_published_even_if_we_lose():
+    results = {
+        "workloads": page.Result([workload("large", 4, 5, 8)], [], ""),
+        "backlog": page.Result([workload("queue", 120, 100, 40)], [], ""),
+    }
+    text = page.documents(results)[page.PAGE]
+    assert block(text, "workloads").endswith("| large | 4 | 5 | 8 | 0.8× |\n| queue | 120 | 100 | 40 | 3× |")
+    assert block(text, "misses") == "- queue: **3×** (target: at most 1.5)"
+
+
+def test_times_from_a_busy_machine_are_not_published():
+    figures = [
+        workload(key, 987, 5, 8)._replace(is_void=True) for key in ("50_mb", "100_recipients", "backlog")
+    ]
+    texts = page.documents({"workloads": page.Result(figures, [], "")})
+    assert "| 50_mb | not measured |" in texts[page.PAGE]
+    assert "987" not in texts[page.PAGE] and "197" not in block(texts[SOURCE / "README.md"], "figures")
 
 
 def test_users_see_the_idle_cost_of_the_quick_start_beside_stock_postfix():
@@ -52,26 +96,29 @@ def test_users_see_the_idle_cost_of_the_quick_start_beside_stock_postfix():
     ]
     on_a_bridge = page.Result([Figure("Idle home: CPU time", 3.25, "s/hour", profile="meshd 3.25")], [], "")
     texts = page.documents({"quick_start": page.Result(figures, [], "Measured today."), "idle": on_a_bridge})
-    summary = texts[page.SUMMARY_PAGE]
+    summary = block(texts[page.PAGE], "idle_cost")
     assert "| Idle machine | Stock Postfix | Home |" in summary and "3.25" not in summary
     assert "| Processes (per hour) | 1 | 1,200 |\n| CPU time (s/hour) | 0.06 | 9.5 |" in summary
-    assert "| Mail log (lines/day) | 0 | not measured |\n\nMeasured today." in summary
+    assert "| Mail log (lines/day) | 0 | not measured |" in summary
 
 
 def test_a_ratio_agrees_with_the_printed_figures():
     assert report.ratio(10.149, 10.051) == 1
 
 
-def test_the_page_lists_each_miss_with_its_profile():
+def test_the_page_lists_each_miss_once():
     figures = [
-        Figure("writes", 70, "MB", at_most=60, profile="state.db 9"),
+        Figure("writes", 70, "MB", at_most=60),
         Figure("lines", 60, "a day", at_most=60),
         Figure("failover", math.inf, "s"),
     ]
-    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[page.DETAILS_PAGE]
-    misses = text.partition("<!-- misses -->")[2].partition("<!-- end -->")[0]
-    assert "**writes**: 70 MB (target: at most 60). Profile: state.db 9." in misses
-    assert "**failover**: never" in misses and "`flood` did not finish" in misses and "lines" not in misses
+    text = page.documents({"idle": page.Result(figures, ["flood"], "")})[page.PAGE]
+    assert block(text, "misses").splitlines() == [
+        "- writes: **70 MB** (target: at most 60)",
+        "- failover: **never** (target: completes)",
+        "- `flood` did not finish",
+    ]
+    assert block(text, "idle").splitlines()[2:] == ["| lines | 60 a day | at most 60 |  |"]
 
 
 def test_only_errors_and_clear_regressions_fail_the_benchmark():

@@ -48,6 +48,11 @@ class Session:
         self._socket.sendall(line.encode() + b"\r\n")
         return self._read_reply()
 
+    def pipeline(self, *lines):
+        """Sends the lines at once, and returns their replies."""
+        self._socket.sendall("".join(f"{line}\r\n" for line in lines).encode())
+        return [self._read_reply() for _ in lines]
+
     def start_tls(self):
         """Runs STARTTLS, accepting any certificate as MTAs do. The caller must send EHLO next."""
         reply = self.command("STARTTLS")

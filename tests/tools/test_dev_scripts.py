@@ -10,7 +10,7 @@ import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
-from tests.tools.bench import mail, relay
+from tests.tools.bench import backlog, mail, relay, workloads
 
 SCRIPTS = sorted(
     path.name for path in (SOURCE / "dev").iterdir() if path.is_file() and os.access(path, os.X_OK)
@@ -34,7 +34,12 @@ def test_help_works_on_a_bare_machine(name, tmp_path):
 
 def test_the_benchmarks_help_lists_every_row():
     listed = sandbox.run(SOURCE / "dev/bench", "--help").stdout.partition("ROW is")[2]
-    assert set(re.findall(r"\w+", listed)) - {"or"} == {*relay.ROWS, *mail.ROWS}
+    assert set(re.findall(r"\w+", listed)) - {"or"} == {
+        *relay.ROWS,
+        *workloads.ROWS,
+        *mail.ROWS,
+        *backlog.ROWS,
+    }
 
 
 @pytest.mark.namespaces(seconds=1)

@@ -25,11 +25,13 @@ from tests.tools.bench import (
     relay,
     report,
     view,
+    workloads,
 )
 from tests.tools.bench.usage import wait_until_idle
 
 SUITES = {
     "relay": relay,
+    "workloads": workloads,
     "idle": idle,
     "mail": mail,
     "backlog": backlog,
@@ -39,6 +41,7 @@ SUITES = {
     "core": core,
     "quick_start": quick_start,
 }
+WITH_ROWS = "relay", "workloads", "mail", "backlog"
 ON_REQUEST = "quick_start"  # needs the real clock, and reports nothing until it ends
 SILENCE_SECONDS = 600  # kill a suite that reports nothing for this long
 
@@ -46,7 +49,7 @@ SILENCE_SECONDS = 600  # kill a suite that reports nothing for this long
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="dev/bench")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=", ".join(SUITES))
-    rows = [*relay.ROWS, *mail.ROWS]
+    rows = [row for name in WITH_ROWS for row in SUITES[name].ROWS]
     parser.add_argument("--only", action="append", default=[], choices=rows, help="run only this row")
     parser.add_argument("--quick", action="store_true", help="use small sizes, to test the benchmark itself")
     parser.add_argument("--minutes", type=int, default=60, help=f"how long {ON_REQUEST} measures")
@@ -58,7 +61,7 @@ def parse_arguments():
     if options.record and (options.only or options.quick):
         parser.error("--record cannot be combined with --only or --quick")
     if options.only:
-        options.suites = [name for name in ("relay", "mail") if set(options.only) & set(SUITES[name].ROWS)]
+        options.suites = [name for name in WITH_ROWS if set(options.only) & set(SUITES[name].ROWS)]
     options.suites = options.suites or [name for name in SUITES if name != ON_REQUEST]
     return options
 

@@ -262,7 +262,6 @@ def run(options):
             f"{name} vs. serf", report.ratio(our, their), report.RATIO, at_most=at_most, note=note, **more
         )
 
-    yield figure("Propagation time, median", "median_spread_ms", "ms", is_timed=True)
     yield against_serf("Median propagation time", "median_spread_ms", "ms", at_most=0.05, is_timed=True)
     yield figure("Propagation time, slowest", "slowest_spread_ms", "ms", is_timed=True)
     yield figure("Idle traffic per member", "idle_bytes_per_second", "B/s", at_most=250)

@@ -16,6 +16,7 @@ import contextlib
 import itertools
 import math
 import os
+import re
 import subprocess
 import sys
 import time
@@ -26,10 +27,11 @@ from tests.support import sandbox, smtp
 from tests.support.community import INGRESS, RELAY_CONFIG, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL
+from tests.tools.bench import links
 
 MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
-ROUND_TRIP_MS = 50  # between a relay and a distant home
+ROUND_TRIP_MS, LINK_MBIT = 50, 100  # between a relay and a distant home
 MESSAGES_PER_COMMAND = 1000  # keeps each command within its timeout
 HOMES = {"luz": 21, "ivo": 22, "paz": 23, "eva": 24}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
@@ -81,6 +83,7 @@ class Lab(Community):
     def __init__(self, build, relays_of, prepare=lambda machine: None, is_quick=False):
         super().__init__(build, vpn="bridge")
         self._prepare, self.is_quick, self._publishers = prepare, is_quick, []
+        links.set_congestion_control(self.external)
         self.set_reverse_names({EXTERNAL: self.external.host})
         self.relays = sorted({"ana"}.union(*relays_of.values()))
         homes = list(relays_of)
@@ -99,13 +102,22 @@ class Lab(Community):
         for name in homes:
             self.wait_for_relays(name, relays_of[name])
             self.seconds_until_accepted(f"marta@{name}.example", relays_of[name])
+        self.assert_congestion_control()
 
     def add_machine(self, name, number, vpn):
         machine = super().add_machine(name, number, vpn)
         # The host's openssl.cnf may prefer a slow curve, and Postfix ignores our OPENSSL_CONF.
         machine.sh("mount --bind /dev/null /usr/lib/ssl/openssl.cnf")
+        links.set_congestion_control(machine)
         self._prepare(machine)
         return machine
+
+    def assert_congestion_control(self):
+        """Checks both links of every member. Call it again after adding peers."""
+        for machine in self.members.values():
+            links.assert_congestion_control(self.external, machine, machine.public)
+            if machine is not self["ana"]:
+                links.assert_congestion_control(self["ana"], machine, machine.vpn)
 
     def add_publisher(self, name):
         self.setup_publisher(name, "nsd")
@@ -191,6 +203,13 @@ class Lab(Community):
         """Returns the time.time() at which the oldest message in the mailbox arrived."""
         return min(message.stat().st_ctime for message in self._mailbox(home))
 
+    def count_distinct_mail(self, home):
+        """Counts the different Message-IDs in the mailbox."""
+        headers = (
+            re.search(rb"^Message-Id: .*", each.read_bytes(), re.M | re.I) for each in self._mailbox(home)
+        )
+        return len({header[0] for header in headers})
+
     def take_mail(self, home, count, limit_seconds=60):
         """Waits for `count` messages and deletes them. Returns the time.time() of the last arrival."""
         if seconds_until(lambda: self.count_mail(home) >= count, limit_seconds, interval=0.1) == math.inf:
@@ -237,19 +256,23 @@ class Lab(Community):
         self[home].sh(f"postconf -e '{rule}'; systemctl reload postfix")
 
     @contextlib.contextmanager
-    def added_latency(self, name, round_trip_ms):
-        """Adds latency between a machine and the rest of the VPN."""
+    def distant(self, *names):
+        """Puts these machines behind a link with ROUND_TRIP_MS and LINK_MBIT, as seen from the VPN."""
         script = Path(__file__).with_name("delay_line.py")
-        argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2)]
+        argv = [sys.executable, "-B", script, "near-end", "far-end", str(ROUND_TRIP_MS / 2), str(LINK_MBIT)]
         with subprocess.Popen(argv, stdout=subprocess.PIPE) as delay_line:
             try:
                 delay_line.stdout.readline()
                 sandbox.run("ip", "link", "add", "name", "far", "up", "type", "bridge")
-                sandbox.run("ip", "link", "set", "dev", "near-end", "master", NET, "up")
-                sandbox.run("ip", "link", "set", "dev", "far-end", "master", "far", "up")
-                self.plug(name, bridge="far")
+                for tap, bridge in ("near-end", NET), ("far-end", "far"):
+                    sandbox.run(
+                        "ip", "link", "set", "dev", tap, "txqueuelen", "10000", "master", bridge, "up"
+                    )
+                for name in names:
+                    self.plug(name, bridge="far")
                 yield
             finally:
                 delay_line.terminate()
-        self.plug(name)
-        sandbox.run("ip", "link", "delete", "far")
+                for name in names:  # also after a failure, since other rows follow
+                    self.plug(name)
+                sandbox.run("ip", "link", "delete", "far")

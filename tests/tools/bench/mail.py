@@ -253,7 +253,7 @@ def fill_queues(lab):
 def drain(lab):
     """Timed from the start of the ingress, so it includes the relay's detection delay."""
     count, limit_seconds = sized(lab, QUEUED), 200
-    with lab.added_latency("luz", ROUND_TRIP_MS):
+    with lab.distant("luz"):
         lab["luz"].sh(f"systemctl start {INGRESS}")
         began = time.time()
         first_seconds = seconds_until(lambda: lab.count_mail("luz"), limit_seconds)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the recorded figures into the documentation, the plot and the READMEs.
+"""Writes the recorded figures into the performance page and the READMEs.
 
 Replaces the text between <!-- NAME --> and <!-- end -->. To do so without running the benchmarks:
 python3 -m tests.tools.bench.page
@@ -11,30 +11,32 @@ import re
 from typing import NamedTuple
 
 from tests.support.build import SOURCE
-from tests.tools.bench import plot, report
-from tests.tools.bench.report import Figure, number
+from tests.tools.bench import headlines, report
+from tests.tools.bench.names import OURS, PEERS, POSTFIX, REUSING
+from tests.tools.bench.report import WORKLOAD, Figure, number
 
 RECORD = SOURCE / "tests/tools/bench/figures.json"
-SUMMARY_PAGE, DETAILS_PAGE = SOURCE / "doc/reference/performance.md", SOURCE / "doc/dev/benchmarks.md"
+PAGE = SOURCE / "doc/reference/performance.md"
+NOT_RECORDED = "Not recorded yet."
 
-# For each README: the summary line, and the thousands and decimal separators.
-_SUMMARIES = {
-    "README.md": (
-        "With a 50 ms round trip from the relay, a message reaches the mailbox in {ours} ms, compared with "
-        "{reusing} ms through Postfix with TLS reuse, but takes {cost} times the CPU time. "
-        "The sender also waits longer for the verdict, which comes from your server: {our_wait} ms, "
-        "compared with {reusing_wait} ms when Postfix just queues the message "
-        "([details](doc/reference/performance.md)).",
-        ",.",
-    ),
-    "README.es.md": (
-        "Con 50 ms de ida y vuelta desde el relay, un mensaje llega al buzón "
-        "en {ours} ms, frente a {reusing} ms con un relay Postfix que reutiliza las conexiones TLS, "
-        "a cambio de {cost} veces su tiempo de CPU. Además, el remitente espera más la respuesta, "
-        "porque viene de tu servidor: {our_wait} ms, frente a {reusing_wait} ms cuando Postfix se limita a "
-        "poner el mensaje en cola ([detalles](doc/reference/performance.md), en inglés).",
-        ".,",
-    ),
+# Maps a figure's key to the title of its row in the comparison table.
+_COMPARED = {
+    "cpu_plain_postfix": "CPU time per message without STARTTLS, relay plus home (ms)",
+    "cpu_starttls_postfix": "CPU time per message with STARTTLS, relay plus home (ms)",
+    "accepted": "Time until accepted, 50 ms round trip to the home (ms)",
+    "delivered": "Time until in the mailbox, 50 ms round trip to the home (ms)",
+    "wait": "Time until accepted, no network delay (ms)",
+    "memory": "Relay memory with 96 sessions (MiB)",
+}
+
+# Maps each block that is a plain list of figures to its suites.
+_LISTS = {
+    "relay": ["relay"],
+    "backlog": ["backlog"],
+    "idle": ["quick_start", "idle"],
+    "stress": ["mail"],
+    "growth": ["growth"],
+    "scale": ["view", "core", "gossip"],
 }
 
 
@@ -67,55 +69,88 @@ def load():
 
 def _table(head, rows):
     lines = [f"| {' | '.join(cells)} |" for cells in (head, *rows)]
-    return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]])
+    return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]]) if rows else NOT_RECORDED
+
+
+def _cell(figure, value):
+    return figure.measured if figure.is_void else number(value)
 
 
 def _comparison(by_key):
-    servers = plot.OURS, *plot.PEERS
+    servers = OURS, *PEERS
     rows = [
-        [title, *(number(sides[server]) for server in servers)]
-        for title, sides in plot.groups(by_key).items()
+        [title, *(_cell(by_key[key], by_key[key].sides[server]) for server in servers)]
+        for key, title in _COMPARED.items()
+        if key in by_key
     ]
     return _table(["Lower is better", *servers], rows)
 
 
+def _workloads(figures):
+    servers = OURS, POSTFIX, REUSING
+    rows = [
+        [each.name, *(_cell(each, each.sides[server]) for server in servers), each.measured]
+        for each in figures
+        if each.key.startswith(WORKLOAD)
+    ]
+    return _table(["Seconds until delivered", *servers, "Ratio to the faster Postfix"], rows)
+
+
 def _idle_cost(figures):
-    """Makes a table of the figures that are named "MACHINE: COST", with a column for each machine."""
+    """Makes a table of figures that are named "MACHINE: COST", with a column for each machine."""
     rows, machines = collections.defaultdict(list), {}
     for each in figures:
         machine, _, cost = each.name.partition(": ")
-        if cost:
-            machines[machine] = None
-            cell = each.measured if each.is_void else number(each.value)
-            rows[f"{cost[0].upper()}{cost[1:]} ({each.unit})"].append(cell)
+        machines[machine] = None
+        rows[f"{cost[0].upper()}{cost[1:]} ({each.unit})"].append(_cell(each, each.value))
     return _table(["Idle machine", *machines], [[title, *cells] for title, cells in rows.items()])
 
 
 def _misses(results, figures):
     lines = [
-        f"- **{each.name}**: {each.measured} (target: {each.target or 'completes'}). "
-        + (f"Profile: {each.profile}." if each.profile else each.note)
+        f"- {each.name}: **{each.measured}** (target: {each.target or 'completes'})"
         for each in figures
         if each.is_missed
     ]
-    lines += [f"- `{row}` did not finish." for result in results.values() for row in result.failed]
-    return "\n".join(line.strip() for line in lines) or "None."
+    lines += [f"- `{row}` did not finish" for result in results.values() for row in result.failed]
+    return "\n".join(lines) or "None."
 
 
-def _profiles(figures):
-    unique = {}  # the CPU ratios share their profiles
-    for each in figures:
-        unique.setdefault(each.profile, each)
-    rows = [[each.name, each.measured, each.profile] for each in unique.values() if each.profile]
-    return _table(["Measurement", "Result", "Breakdown"], rows)
+def _runs(results):
+    suites = collections.defaultdict(list)
+    for name, result in results.items():
+        suites[result.machine].append(f"`{name}`")
+    return "\n".join(f"- {machine} Suites: {', '.join(names)}." for machine, names in suites.items())
+
+
+def _blocks(results):
+    figures = [figure for result in results.values() for figure in result.figures]
+    by_suite = collections.defaultdict(list, {name: result.figures for name, result in results.items()})
+    by_machine = [each for each in by_suite["quick_start"] if ": " in each.name]
+
+    def is_listed(figure):
+        """Leaves out what another block shows. A CPU ratio stays, for its target and its range."""
+        is_compared = figure.sides and not (figure.key.startswith("cpu_") and figure.target)
+        return not (is_compared or figure.is_missed or figure in by_machine)
+
+    blocks = {
+        "runs": _runs(results),
+        "misses": _misses(results, figures),
+        "comparison": _comparison({figure.key: figure for figure in figures}),
+        "workloads": _workloads([*by_suite["workloads"], *by_suite["backlog"]]),
+        "idle_cost": _idle_cost(by_machine),
+    }
+    for name, suites in _LISTS.items():
+        listed = [each for suite in suites for each in by_suite[suite] if is_listed(each)]
+        blocks[name] = _table(["Measurement", "Result", "Target", "Notes"], [*map(report.cells, listed)])
+    return blocks
 
 
 def _fill(path, blocks):
-    """Returns the document with its blocks filled in. Blocks without figures are left empty."""
+    """Returns the document with these blocks filled in."""
 
     def replace(match):
-        text = f"\n{blocks[match[2]]}\n\n" if match[2] in blocks else ""
-        return f"{match[1]}{text}{match[3]}"
+        return f"{match[1]}\n{blocks[match[2]]}\n\n{match[3]}" if match[2] in blocks else match[0]
 
     return re.sub(r"(<!-- (\w+) -->\n).*?(<!-- end -->)", replace, path.read_text("utf-8"), flags=re.S)
 
@@ -123,31 +158,9 @@ def _fill(path, blocks):
 def documents(results):
     """Maps each document's path to its expected text."""
     figures = [figure for result in results.values() for figure in result.figures]
-    by_key = {figure.key: figure for figure in figures if figure.key}
-    blocks = {name: f"{report.table(each.figures)}\n\n{each.machine}" for name, each in results.items()}
-    blocks["misses"], blocks["profiles"] = _misses(results, figures), _profiles(figures)
-    if relay := results.get("relay"):
-        blocks["comparison"] = f"{_comparison(by_key)}\n\n{relay.machine}"
-    if pairs := results.get("quick_start"):
-        blocks["idle_cost"] = f"{_idle_cost(pairs.figures)}\n\n{pairs.machine}"
-    if rows := [[each.name, each.measured] for each in figures if each.name.startswith(report.AFTER_SILENCE)]:
-        blocks["silence"] = _table(["Measurement", "Result"], rows)
-    texts = {page: _fill(page, blocks) for page in (SUMMARY_PAGE, DETAILS_PAGE)}
-    texts[SUMMARY_PAGE.with_suffix(".svg")] = plot.draw(by_key)
-
-    cpu, time, wait = map(by_key.get, ("cpu_starttls_reuse", "delivered", "accepted"))
-    if cpu and time and wait:
-        quoted = {
-            "ours": time.sides[plot.OURS],
-            "reusing": time.sides[plot.REUSING],
-            "cost": cpu.value,
-            "our_wait": wait.sides[plot.OURS],
-            "reusing_wait": wait.sides[plot.REUSING],
-        }
-        for name, (summary, separators) in _SUMMARIES.items():
-            local = str.maketrans(",.", separators)
-            values = {key: number(value).translate(local) for key, value in quoted.items()}
-            texts[SOURCE / name] = _fill(SOURCE / name, {"figures": summary.format(**values)})
+    texts = {PAGE: _fill(PAGE, _blocks(results))}
+    for readme in headlines.READMES:
+        texts[SOURCE / readme] = _fill(SOURCE / readme, {"figures": headlines.text(readme, figures)})
     return texts
 
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relays we compare against. Each forwards one domain to the home's mail server."""
 
+from tests.support.world import provider_hostname
+from tests.tools.bench import links
 from tests.tools.bench.lab import create_certificate, enable_tls
 
 # Exim passes each recipient and the message on while the sender waits, and returns the server's verdict.
@@ -58,9 +60,7 @@ listen smtp
 
 def _disable_delayed_acks(machine, address):
     """Otherwise a connection can stall for 40 ms after its TLS handshake. Our ingress uses TCP_QUICKACK."""
-    for route in machine.sh("ip -4 route show proto kernel").splitlines():
-        if address in route.split():
-            machine.sh(f"ip route change {route.replace('linkdown', '')} quickack 1")
+    links.set_route_option(machine, "quickack 1", address)
 
 
 def start_postfix(machine, domain, server):
@@ -77,19 +77,48 @@ def start_postfix(machine, domain, server):
     )
 
 
-def start_reusing_postfix(machine, domain, server):
-    """Like start_postfix(), but keeps TLS connections to the home open between messages."""
+def enable_reuse(machine, server):
+    """Makes Postfix keep its TLS connections to a server open between messages. Call it before the start."""
     machine.sh(
         f"postconf -e smtp_tls_connection_reuse=yes smtp_connection_cache_destinations={server} && "
         "postconf -M 'tlsproxy/unix = tlsproxy unix - - n - 0 tlsproxy'"
     )
+
+
+def start_reusing_postfix(machine, domain, server):
+    enable_reuse(machine, server)
     start_postfix(machine, domain, server)
+
+
+def start_smarthost(machine):
+    """Starts a Postfix that sends mail for anyone on the VPN, without a login."""
+    _disable_delayed_acks(machine, machine.vpn)
+    enable_tls(machine)
+    machine.sh(
+        f"postconf -e mynetworks=10.66.0.0/24 smtp_helo_name={provider_hostname(machine.public)} "
+        "in_flow_delay=0 smtpd_peername_lookup=no && systemctl start postfix"
+    )
+
+
+def start_smarthost_client(machine, smarthost):
+    """Starts a home's Postfix that sends all mail to the smarthost's address, with STARTTLS."""
+    _disable_delayed_acks(machine, machine.vpn)
+    enable_tls(machine)
+    machine.sh(
+        f"postconf -e 'relayhost=[{smarthost}]' smtp_tls_security_level=encrypt in_flow_delay=0 && "
+        "systemctl start postfix"
+    )
 
 
 def reused_share(machine):
     """Returns the fraction of Postfix's deliveries that reused a connection, according to its log."""
     deliveries = [line for line in machine.read("/var/log/mail.log").splitlines() if "status=sent" in line]
     return sum("conn_use=" in line for line in deliveries) / len(deliveries)
+
+
+def assert_only_one_reuses(reusing, stock):
+    shares = reused_share(reusing), reused_share(stock)
+    assert shares[0] > 0.5 and shares[1] == 0, shares
 
 
 def start_exim(machine, domain, server):

@@ -18,7 +18,7 @@ from tests.tools.bench import peers
 from tests.tools.bench.cgroups import CpuMeter, MemoryLimit
 from tests.tools.bench.disk import Disk
 from tests.tools.bench.lab import MESHD, MESSAGE_BYTES, ROUND_TRIP_MS, SESSIONS, Lab, in_parallel, text_of
-from tests.tools.bench.plot import DIRECT, EXIM, OURS, PEERS, POSTFIX, REUSING, TUNNEL
+from tests.tools.bench.names import DIRECT, EXIM, OURS, PEERS, POSTFIX, REUSING, TUNNEL
 from tests.tools.bench.report import AFTER_SILENCE, RATIO, Figure, isolated, number, profile, ratio
 from tests.tools.bench.usage import private_mib_by_program
 
@@ -54,6 +54,7 @@ def build_lab(options):
     }
     for address_number, (server, start) in enumerate(starters.items(), 61):
         start(lab.add_machine(SERVERS[server], address_number, "bridge"), "luz.example", lab["luz"].vpn)
+    lab.assert_congestion_control()
     peers.accept_proxy_protocol(lab["luz"])
     # Exim and HAProxy open one connection to the home per inbound session.
     lab["luz"].sh("postconf -e smtpd_client_connection_count_limit=0 default_process_limit=200")
@@ -132,9 +133,10 @@ def cpu_time(lab):
         for kind in reversed(batches) if index % 2 else batches:
             batches[kind].append(send_batch(*kind))
     assert peers.has_only_cut_through(lab["exim"])
-    reused = peers.reused_share(lab["reuse"])
-    assert reused > 0.5 and peers.reused_share(lab["plain"]) == 0, reused
-    yield Figure(f"{REUSING}: deliveries over a reused connection", 100 * reused, "%")
+    peers.assert_only_one_reuses(lab["reuse"], lab["plain"])
+    yield Figure(
+        f"{REUSING}: deliveries over a reused connection", 100 * peers.reused_share(lab["reuse"]), "%"
+    )
 
     for uses_tls, sender, limit in ((False, "plain", 1.1), (True, "starttls", 1.05)):
         totals = {server: [each.total() for each in batches[server, uses_tls]] for server in SERVERS}
@@ -152,8 +154,7 @@ def cpu_time(lab):
                 ratio(sides[OURS], sides[peer]),
                 RATIO,
                 at_most=at_most,
-                note=f"{number(sides[OURS])} ms vs. {number(sides[peer])} ms; "
-                f"rounds: {number(min(ratios))} to {number(max(ratios))}",
+                note=f"rounds: {number(min(ratios))} to {number(max(ratios))}",
                 profile=f"ms: {parts}",
                 key=f"cpu_{sender}_{key}",
                 sides=sides,
@@ -192,7 +193,7 @@ def distance(lab):
             sandbox.kill("--parent", parent.strip())
         return time_message(OURS)
 
-    with lab.added_latency("luz", ROUND_TRIP_MS):
+    with lab.distant("luz"):
         samples = [time_without_link() for _ in range(count)]
         cold_accepted, cold_delivered = map(statistics.median, zip(*samples))
         for server in (OURS, *PEERS):

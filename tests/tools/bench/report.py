@@ -5,9 +5,13 @@ import math
 import traceback
 from typing import NamedTuple
 
+from tests.tools.bench.names import OURS, POSTFIX, REUSING
+
 _PARTS_MAX = 10  # in a profile
 RATIO = "×"  # the unit of a figure that compares two measurements from the same run
 AFTER_SILENCE = "One message after silence"  # begins the names of figures from two suites
+WORKLOAD = "workload_"  # begins the keys of figures from against_best_postfix()
+WORKLOAD_RATIO_MAX = 1.5
 REGRESSION_FACTOR = 1.5  # single rounds on an idle machine differ from their median by up to a third
 
 
@@ -18,8 +22,8 @@ class Figure(NamedTuple):
     at_most: float = None
     at_least: float = None
     note: str = ""  # for example, both sides of a ratio
-    profile: str = ""  # breakdown by process, job or file
-    key: str = ""  # how page.py and plot.py refer to the figure
+    profile: str = ""  # breakdown by process, job or file; printed, but not published
+    key: str = ""  # how page.py refers to the figure
     sides: dict = None  # each compared program's value
     is_timed: bool = False  # wall-clock time, meaningless on a busy machine
     varies_by_machine: bool = False  # a ratio whose two sides scale differently with the hardware
@@ -86,6 +90,15 @@ def ratio(ours, theirs):
     return float(number(ours).replace(",", "")) / float(number(theirs).replace(",", ""))
 
 
+def against_best_postfix(name, seconds, key, at_most=WORKLOAD_RATIO_MAX):
+    """Returns our time as a multiple of the faster Postfix's. `seconds` has the time of each contender."""
+    value = ratio(seconds[OURS], min(seconds[POSTFIX], seconds[REUSING]))
+    note = "; ".join(f"{contender} {number(each)} s" for contender, each in seconds.items())
+    return Figure(
+        name, value, RATIO, at_most, note=note, key=f"{WORKLOAD}{key}", sides=seconds, is_timed=True
+    )
+
+
 def profile(counter, factor=1):
     """Lists the largest parts of a Counter, each multiplied by `factor`, and then the sum of the others."""
     parts = (+counter).most_common()
@@ -94,10 +107,10 @@ def profile(counter, factor=1):
     return "; ".join(f"{name} {number(value * factor)}" for name, value in parts)
 
 
-def row(figure):
+def cells(figure):
     measured = f"**{figure.measured}: missed**" if figure.is_missed else figure.measured
-    return f"| {figure.name} | {measured} | {figure.target} | {'' if figure.is_void else figure.note} |"
+    return figure.name, measured, figure.target, "" if figure.is_void else figure.note
 
 
-def table(figures):
-    return "\n".join(["| Measurement | Result | Target | Notes |", "|---|---|---|---|", *map(row, figures)])
+def row(figure):
+    return f"| {' | '.join(cells(figure))} |"
