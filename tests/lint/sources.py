@@ -8,23 +8,40 @@ from tests.support.build import SOURCE
 
 PRODUCT = ("proto", "store", "agent", "cli")
 DIRECTORIES = (*PRODUCT, "tests", "dev", ".ci")
+EXEMPT_LIST = "tests/lint/exempt.txt"
+NOT_SOURCE = re.compile(r"build(-.*)?|\.(?!ci$|github$).*")  # at the top level
 
 
 def _files(directories):
     for directory in directories:
-        for path in sorted((SOURCE / directory).rglob("*")):
+        for path in [SOURCE / directory, *sorted((SOURCE / directory).rglob("*"))]:
             if path.is_file() and "__pycache__" not in path.parts:
                 yield path
 
 
 def _find(directories, suffixes, interpreters=()):
-    """Returns the files with one of the suffixes, or whose #! line ends in one of the interpreters."""
+    """Returns the files with one of the suffixes, or whose #! line names one of the interpreters."""
     found = []
     for path in _files(directories):
         first_line = path.read_bytes().partition(b"\n")[0].decode(errors="replace")
-        if path.suffix in suffixes or (first_line.startswith("#!") and first_line.endswith(interpreters)):
+        words = re.split(r"[/\s]", first_line) if first_line.startswith("#!") else []
+        if path.suffix in suffixes or set(words) & set(interpreters):
             found.append(str(path.relative_to(SOURCE)))
     return found
+
+
+def exempt_lines():
+    """Returns the entries of exempt.txt. One that no longer applies begins with "- "."""
+    return re.findall(r"(?m)^[^#\n].*", sandbox.read(SOURCE / EXEMPT_LIST))
+
+
+def without_exempt(files):
+    exempt = set(exempt_lines())
+    return [file for file in files if file not in exempt]
+
+
+def _top_level():
+    return sorted(path.name for path in SOURCE.iterdir() if not NOT_SOURCE.fullmatch(path.name))
 
 
 def c_files(directories=DIRECTORIES):
@@ -32,12 +49,11 @@ def c_files(directories=DIRECTORIES):
 
 
 def python_files():
-    return _find(DIRECTORIES, (".py",), ("python3",))
+    return _find(_top_level(), (".py",), ("python3", "python"))
 
 
 def shell_files():
-    maintainer_scripts = [f"debian/meshd.{name}" for name in ("postinst", "prerm", "postrm")]
-    return _find((*DIRECTORIES, "debian/image"), (".sh", ".bash"), ("/sh", "bash")) + maintainer_scripts
+    return without_exempt(_find(_top_level(), (".sh", ".bash"), ("sh", "dash", "bash")))
 
 
 def other_code_files():

@@ -82,7 +82,8 @@ static void truncates_long_subject_at_character_boundary(void **state)
 	(void)state;
 	memset(value, 'x', sizeof value - 1);
 	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 1);
-	memcpy(value + SUBJECT_SIZE - 2, "\xc3\xb1", 2);
+	value[SUBJECT_SIZE - 2] = '\xc3';
+	value[SUBJECT_SIZE - 1] = '\xb1';
 	assert_int_equal(strlen(shown(value)), SUBJECT_SIZE - 2);
 }
 
