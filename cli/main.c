@@ -44,18 +44,23 @@ static bool is_option(const char *word, const char *name)
 
 /*
  * Returns the value of the option at `*at`: the text after "=", or else the next word (advancing `*at`). If
- * there is no value, prints an error and returns NULL.
+ * there is no value, or it contradicts an `earlier` one, prints an error and returns NULL.
  */
-static const char *take_value(char ***at)
+static const char *take_value(char ***at, const char *earlier)
 {
-	const char *equals = strchr(**at, '=');
+	const char *word = **at, *equals = strchr(word, '=');
 
-	if (equals != NULL)
-		return equals + 1;
-	if ((*at)[1] != NULL)
-		return *++*at;
-	fail_as(ERROR_USAGE, "", _("%s needs a value"), **at);
-	return NULL;
+	if (equals == NULL && (*at)[1] == NULL) {
+		fail_as(ERROR_USAGE, "", _("%s needs a value"), word);
+		return NULL;
+	}
+	const char *value = equals != NULL ? equals + 1 : *++*at;
+
+	if (earlier != NULL && strcmp(earlier, value) != 0) {
+		fail_repeated_option(word);
+		return NULL;
+	}
+	return value;
 }
 
 static void parse_global_options(char **argv, struct invocation *call)
@@ -68,9 +73,9 @@ static void parse_global_options(char **argv, struct invocation *call)
 		const char *first = call->word_count == 0 ? word : "";
 
 		if (is_option(word, "--net"))
-			call->net = take_value(&at);
+			call->net = take_value(&at, call->net);
 		else if (is_option(word, "--prefix"))
-			call->prefix = take_value(&at);
+			call->prefix = take_value(&at, call->prefix);
 		else if (strcmp(word, "--json") == 0)
 			call->is_json = true;
 		else if (strcmp(word, "--explain") == 0)
@@ -82,6 +87,8 @@ static void parse_global_options(char **argv, struct invocation *call)
 		else
 			call->words[call->word_count++] = *at;
 	}
+	if (call->prefix == NULL)
+		call->prefix = "";
 }
 
 /* Expands the two short options: -y (as in apt) and -f (as in tail). */
@@ -102,7 +109,7 @@ static bool parse_command_option(const struct command *command, char ***at, stru
 		if (option->value == NULL ? strcmp(word, option->name) != 0 : !is_option(word, option->name))
 			continue;
 		cli->options[i].name = option->name;
-		cli->options[i].value = option->value == NULL ? "" : take_value(at);
+		cli->options[i].value = option->value == NULL ? "" : take_value(at, cli->options[i].value);
 		return cli->options[i].value != NULL;
 	}
 	if (command->may_init && init_has_option(word) && cli->init_option_count + 2 <= INIT_WORDS_MAX) {
@@ -323,7 +330,7 @@ static void add_sbin_to_path(void)
 
 int main(int argc, char **argv)
 {
-	struct invocation call = {.prefix = "", .words = allocate((size_t)argc + 1, sizeof(char *))};
+	struct invocation call = {.words = allocate((size_t)argc + 1, sizeof(char *))};
 
 	/* meshd, the ingress and the VPN must be able to read our files. Secrets get stricter modes. */
 	umask(022);

@@ -65,9 +65,9 @@ static enum exit_status fail_setting(const struct cli *cli, const struct config_
 	        config_error_reason(error).text);
 }
 
-/* Validates one --SETTING option. Stores it as the answer to its question, or else writes it to `extra`. */
-static enum exit_status apply_option(
-        const struct cli *cli, struct answers *answers, const char *setting, const char *typed, FILE *extra)
+/* Validates the option `word`. Stores it as the answer to its question, or else writes it to `extra`. */
+static enum exit_status apply_option(const struct cli *cli, struct answers *answers, const char *word,
+        const char *setting, const char *typed, FILE *extra)
 {
 	struct config_error error;
 	char value[VALUE_SIZE];
@@ -84,11 +84,13 @@ static enum exit_status apply_option(
 		bool is_additional_value =
 		        is_repeatable && answers->values[id][0] != '\0' && value[0] != '\0';
 
-		if (strcmp(questions[id].setting, setting) == 0 && !is_additional_value) {
-			snprintf(answers->values[id], VALUE_SIZE, "%s", value);
-			answers->is_given[id] = true;
-			return EXIT_OK;
-		}
+		if (strcmp(questions[id].setting, setting) != 0 || is_additional_value)
+			continue;
+		if (!is_repeatable && answers->is_given[id] && strcmp(answers->values[id], value) != 0)
+			return fail_repeated_option(word);
+		snprintf(answers->values[id], VALUE_SIZE, "%s", value);
+		answers->is_given[id] = true;
+		return EXIT_OK;
 	}
 	if (value[0] != '\0')
 		fprintf(extra, "%s %s\n", setting, value);
@@ -213,9 +215,9 @@ enum exit_status answers_parse_options(const struct cli *cli, struct answers *an
 			status = fail_as(ERROR_INVALID_VALUE, _("Use --vpn tinc or --vpn wireguard."),
 			        _("unsupported VPN type \"%s\""), optarg);
 		else if (option == OPTION_VPN)
-			status = apply_option(cli, answers, "vpn_address", optarg, extra);
+			status = apply_option(cli, answers, word, "vpn_address", optarg, extra);
 		else if (option >= OPTION_FIRST_SETTING)
-			status = apply_option(cli, answers,
+			status = apply_option(cli, answers, word,
 			        config_setting_name((unsigned)(option - OPTION_FIRST_SETTING)), optarg,
 			        extra);
 		else if (option == ':')
@@ -487,7 +489,7 @@ enum exit_status answers_add_defaults(
 
 		if (!is_answered(&given, line.name))
 			status = apply_option(
-			        cli, answers, line.name, is_managed_vpn ? vpn : line.value, extra);
+			        cli, answers, line.name, line.name, is_managed_vpn ? vpn : line.value, extra);
 	}
 	MEMORY(fclose(extra) == 0);
 	free(given.extra_lines);

@@ -43,6 +43,9 @@ bool cli_is_interactive(const struct cli *cli);
 /* Reports that `init` has not run. */
 enum exit_status fail_not_set_up(void);
 
+/* Reports that the option in `word`, "--NAME" or "--NAME=VALUE", already has another value. */
+enum exit_status fail_repeated_option(const char *word);
+
 /* Loads the configuration, or prints its error and returns false. Call config_fini() in either case. */
 bool load_config(const struct cli *cli, struct config *out);
 

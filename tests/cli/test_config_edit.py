@@ -82,9 +82,13 @@ def test_preserves_group_and_mode(server):
 
 
 @needs_root
-@pytest.mark.parametrize(
-    "command", ["domain add luz.example", "key", "drain", "backup x", "--prefix= --net=x init"]
-)
+def test_init_requires_root(blank):
+    blank.prefix = ""
+    assert "Run this command as root" in blank.fails("--net=x", "init", uid=NOBODY)
+
+
+@needs_root
+@pytest.mark.parametrize("command", ["domain add luz.example", "key", "drain", "backup x"])
 def test_requires_root(server, command):
     server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 26\n")
     server.prefix.chmod(0o755)

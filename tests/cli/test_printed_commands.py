@@ -70,8 +70,8 @@ def words_of(command):
         command = re.sub(rf"(?<![\w/-])({names})(?![\w.])" if sample else names, sample, command)
     command = re.sub(r"%s|\{\w+\}|\b[A-ZÁÉÍÓÚ_]{2,}\b", "luz.example", command)
     words = shlex.split(command)[1:]
-    if "--net" in words:
-        del words[words.index("--net") : words.index("--net") + 2]
+    for option in {"--net", "--prefix"} & set(words):  # the test gives its own
+        del words[words.index(option) : words.index(option) + 2]
     return tuple(word for word in words if word not in ("--json", "--explain", "..."))
 
 

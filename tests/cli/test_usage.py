@@ -39,6 +39,25 @@ def test_unknown_option_prints_one_line_error_and_usage(server):
         assert form.startswith(f"usage: meshctl {name}")
 
 
+@pytest.mark.parametrize(
+    "command",
+    [
+        "quarantine delete --yes --to ana@luz.example --to eva@luz.example",
+        "quarantine list --from=a.example --from=b.example",
+        "trace --since 1h --since=2h",
+        "--net libre key --net otra",
+        "--net otra init --yes --name luz --vpn-address 10.67.0.1 --name=sol",
+        "--net otra init --yes --name luz --vpn tinc --vpn-address 10.67.0.1",
+    ],
+)
+def test_refuses_two_values_for_one_option(server, command):
+    assert "conflicts with an earlier option" in server.refuses(*command.split())
+
+
+def test_accepts_the_same_value_twice(server):
+    assert server.ok("--net", "libre", "key", "--net=libre") == server.ok("key")
+
+
 def test_rejects_unknown_network(server):
     assert "has no network named otra" in server.refuses("--net", "otra", "key")
 

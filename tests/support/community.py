@@ -95,7 +95,9 @@ class Community(World):
     def init(self, name, *options):
         """Installs the programs on a machine from add_machine(), and runs `meshctl init` there."""
         self[name].install(self.build)
-        init = f"meshctl --net {NET} init --yes --name {name} --pool {POOL}"
+        init = f"meshctl --net {NET} init --yes --pool {POOL}"
+        if "--name " not in " ".join(options):
+            init += f" --name {name}"
         self.run(name, " ".join((init, *options, f"--test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'")))
 
     def configure(self, name, setting, value):
