@@ -38,6 +38,16 @@ def test_check_without_output_passes(server, doctor):
     assert "found no problems" in server.ok("doctor")
 
 
+def test_explains_a_warning_status_without_a_problem_to_fix(server, daemon, doctor):
+    pending = {"code": "pending", "detail": "canary", "needs_action": False, "age_s": 5}
+    domain = {"domain": "luz.example", "state": "untested", "diagnosis": pending}
+    daemon.answer({"name": "luz", "state": "untested", "cause": pending, "domains": [domain]})
+    assert doctor("run_check() { :; }") == (WARNING, [])
+    screen = server.fails("doctor", status=WARNING)
+    assert "no problems" not in screen
+    assert screen.splitlines()[0] == server.fails("status", status=WARNING).splitlines()[0]
+
+
 @pytest.mark.parametrize(
     "code, text",
     [
