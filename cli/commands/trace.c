@@ -24,7 +24,8 @@ struct trace {
 	json_t *queues;  /* from queue_client_query(), plus "is_filtered" if only the address was listed */
 	time_t listed_s; /* when we asked for them */
 	json_t *messages;
-	json_t *unanswered; /* the relays that did not list their queue, and why */
+	json_t *unanswered;  /* the relays that did not list their queue, and why */
+	int64_t log_start_s; /* how far back the ingress's log goes (Unix time); 0 without an ingress */
 };
 
 /* --- The queues --- */
@@ -195,7 +196,7 @@ static enum exit_status collect(const struct cli *cli, struct trace *trace)
 	enum exit_status status = EXIT_OK;
 
 	if (access(cli->paths.ingress, F_OK) == 0 || errno != ENOENT)
-		status = trace_ingress(cli, &trace->search, trace->messages);
+		status = trace_ingress(cli, &trace->search, trace->messages, &trace->log_start_s);
 	for (size_t i = 0; i < json_array_size(trace->queues); i++)
 		add_queue(trace, json_array_get(trace->queues, i));
 	for (size_t i = 0; i < json_array_size(trace->messages); i++) {
@@ -229,10 +230,11 @@ enum exit_status command_trace(struct cli *cli)
 		status = collect(cli, &trace);
 	if (status == EXIT_OK)
 		query_print(cli, render_trace,
-		        json_pack("{s:s, s:O, s:O, s:b, s:O*}", "address",
+		        json_pack("{s:s, s:O, s:O, s:b, s:O*, s:o*}", "address",
 		                search->kind == SEARCH_FRAGMENT ? search->text : search->address, "messages",
 		                trace.messages, "unanswered", trace.unanswered, "is_cut",
-		                search->is_truncated, "relay_log", relay_log));
+		                search->is_truncated, "relay_log", relay_log, "log_start_time",
+		                trace.log_start_s > search->since ? json_integer(trace.log_start_s) : NULL));
 	json_decref(relay_log);
 	json_decref(trace.queues);
 	json_decref(trace.messages);

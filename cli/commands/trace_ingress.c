@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <time.h>
 
 #include "cli/render/text.h"
 #include "proto/ingress/verdict.h"
@@ -15,6 +16,7 @@ struct collector {
 	const struct paths *paths;
 	struct search *search;
 	json_t *list;
+	int64_t oldest_s; /* Unix time of the oldest record of any message, or 0 */
 };
 
 static bool is_match(const struct search *search, const struct message_record *record)
@@ -215,6 +217,8 @@ static void on_logged(void *context, const struct message_record *record)
 {
 	struct collector *collector = context;
 
+	if (collector->oldest_s == 0 || record->time_s < collector->oldest_s)
+		collector->oldest_s = record->time_s;
 	/* An older message is collected if it was sent, since its bounce may be recent. */
 	if (record->time_s < collector->search->since && !has_outcome(record, MESSAGE_SENT))
 		return;
@@ -224,10 +228,11 @@ static void on_logged(void *context, const struct message_record *record)
 		add_match(collector, record);
 }
 
-enum exit_status trace_ingress(const struct cli *cli, struct search *search, json_t *messages)
+enum exit_status trace_ingress(
+        const struct cli *cli, struct search *search, json_t *messages, int64_t *log_start_s)
 {
-	struct collector logged = {&cli->paths, search, json_array()};
-	struct collector quarantined = {&cli->paths, search, json_array()};
+	struct collector logged = {.paths = &cli->paths, .search = search, .list = json_array()};
+	struct collector quarantined = {.paths = &cli->paths, .search = search, .list = json_array()};
 	enum exit_status status = become_ingress_user(cli);
 
 	if (status == EXIT_OK && !message_log_read(&cli->paths, on_logged, &logged))
@@ -240,6 +245,7 @@ enum exit_status trace_ingress(const struct cli *cli, struct search *search, jso
 			json_array_append(messages, json_array_get(logged.list, i));
 	}
 	json_array_extend(messages, quarantined.list);
+	*log_start_s = logged.oldest_s != 0 ? logged.oldest_s : time(NULL);
 	json_decref(logged.list);
 	json_decref(quarantined.list);
 	return status;

@@ -8,9 +8,11 @@
 
 /*
  * Appends the matches to `messages`, or prints an error. Gives up root for good. A handed-over message has
- * the "fate" "bounced" if its bounce is logged, and otherwise "unknown".
+ * the "fate" "bounced" if its bounce is logged, and otherwise "unknown". Sets `log_start_s` to the Unix
+ * time of the log's oldest record, or to the present if the log is empty.
  */
-enum exit_status trace_ingress(const struct cli *cli, struct search *search, json_t *messages);
+enum exit_status trace_ingress(
+        const struct cli *cli, struct search *search, json_t *messages, int64_t *log_start_s);
 
 /* Copies the From and Message-ID headers from one entry to another about the same message. */
 void trace_copy_identity(json_t *to, const json_t *from);

@@ -61,6 +61,15 @@ def test_merges_sources_chronologically(trace):
     assert len(trace("outside.example")) == 5
 
 
+def test_says_how_far_back_the_log_goes(server, trace):
+    assert server.json("trace nobody")["log_start_time"] == NOW - 30 * HOUR
+    assert "message log begins at" in server.ok("trace", "marta", "--since", "2d")
+    assert "message log begins at" not in server.ok("trace", "marta", "--since", "1d")
+    for log in (server.prefix / "var/lib/meshd-ingress" / NET).glob("messages.log*"):
+        log.unlink()  # a backup has no logs
+    assert server.json("trace marta --since 1d")["log_start_time"] >= NOW
+
+
 def test_accepts_a_unicode_domain(server, trace):
     assert trace("<ines@ÑANDÚ.example>") == trace("ñandú.example") == ["delivered"]
     assert "IDNA2008" in server.refuses("trace", "ines@☃.example")
@@ -171,7 +180,7 @@ def local_time(hours_ago):
 
 def test_shows_when_mail_that_waited_was_accepted(search):
     screen = search([{**record(1, 1, "delivered"), "queued_time": NOW - 9 * HOUR}], "nico")
-    assert screen.startswith(local_time(1)) and f"which accepted it at {local_time(9)}." in screen
+    assert f"{local_time(1)} <nico@" in screen and f"which accepted it at {local_time(9)}." in screen
 
 
 @pytest.mark.parametrize(
