@@ -12,6 +12,7 @@
 #include "cli/render/finding_text.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
+#include "cli/render/summary.h"
 #include "cli/render/text.h"
 
 enum { STAGE_COLUMN = 12 }; /* width of the state column */
@@ -68,6 +69,16 @@ static void print_recipient_list(FILE *out, const json_t *holder, const struct c
 {
 	if (json_object_get(holder, "recipient_list") != NULL)
 		print_wrapped(out, 0, code_text_get(texts, field_text(holder, "recipient_list")));
+}
+
+static void print_other_recipient_domains(FILE *out, const json_t *domains)
+{
+	if (json_array_size(domains) > 0)
+		print_wrapped_with(out, 0,
+		        _("The recipients file also has addresses at domains that you have not added: %s. "
+		          "Check "
+		          "that none of these is a typo."),
+		        list_names(domains, "domain").text);
 }
 
 /* Prints the state of a stage, padded to STAGE_COLUMN. An unknown state is printed as "untested". */
@@ -178,6 +189,7 @@ void render_why(FILE *out, const json_t *view)
 	print_relay_lines(out, view);
 	print_queue_lifetimes(out, view);
 	print_recipient_list(out, own, own_list_texts);
+	print_other_recipient_domains(out, json_object_get(view, "other_recipient_domains"));
 	print_recipient_list(out, view, friend_list_texts);
 	print_listing_lines(out, view);
 	print_old_mx(out, own);

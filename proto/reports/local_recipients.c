@@ -28,6 +28,7 @@ enum list_state local_recipients_state(const struct local_recipients *local, con
 void local_recipients_fini(struct local_recipients *local)
 {
 	domain_list_fini(&local->too_large);
+	domain_list_fini(&local->other_domains);
 	recipient_lists_fini(&local->lists);
 	feeds_fini(&local->feeds);
 }
@@ -130,6 +131,10 @@ void local_recipients_on_result(struct local_recipients *local, const struct job
 	local->problem = problem;
 	local->bad_line = result->recipients.line;
 	local->reason = has_failed ? result->reason : result->recipients.reason;
+	local->misspelled = result->recipients.misspelled;
+	domain_list_fini(&local->other_domains);
+	for (unsigned i = 0; i < result->recipients.other_domains.count; i++)
+		domain_list_add(&local->other_domains, text_bytes(result->recipients.other_domains.names[i]));
 	if (lists_equal(&local->lists, listed))
 		return;
 	recipient_lists_fini(&local->lists);

@@ -31,7 +31,9 @@ enum list_state {
 struct local_recipients {
 	/* From the latest listing */
 	struct recipient_lists lists;
-	struct domain_list too_large; /* the domains whose lists relays cannot use */
+	struct domain_list too_large;     /* the domains whose lists relays cannot use */
+	struct domain_list other_domains; /* this and the next are as in struct recipients_result */
+	struct domain_name misspelled;
 	enum recipients_problem problem;
 	uint32_t bad_line;
 	struct reason reason;

@@ -7,6 +7,9 @@
  *
  * The source of a Postfix table is valid too. Its right-hand side may forward to another local domain, whose
  * other recipients the file does not know, so an address there extends a list but never starts one.
+ *
+ * An address at a domain that is not local may be left over, or a typo. It extends the list of any local
+ * domain with nearly the same name.
  */
 #pragma once
 
@@ -16,6 +19,6 @@
 
 /*
  * Returns a sorted list, including postmaster, for each of `domains` that the text mentions. If the text is
- * invalid, the result has a problem and no lists. Free its lists with recipient_lists_fini().
+ * invalid, the result has a problem and no lists. The caller frees `listed` and `other_domains`.
  */
 struct recipients_result recipients_file_parse(struct bytes text, const struct domain_list *domains);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Edit distance, used only for "Did you mean ...?" hints. Pure.
+ * Edit distance, for recognizing typos. Pure.
  */
 #pragma once
 

@@ -228,6 +228,9 @@ def test_recipient_list_is_unusable(community, luz):
     assert "are sent a recipient list" in why()
     luz.sh(f"echo pepe >>{path}")
     assert check(community, "luz", OK, "recipient_list_unusable/bad_line")["count"] == 2
+    luz.sh(f"echo {MARTA} >{path}; echo pepe@x{LUZ} >>{path}")
+    assert check(community, "luz", OK, "recipient_list_unusable/misspelled")["host"] == f"x{LUZ}"
+    assert f"x{LUZ}" in why()
     luz.sh(f"seq -f 'first.last%g@{LUZ}' 20000 >{path}")
     assert check(community, "luz", OK, "recipient_list_unusable")["domain"] == LUZ and "too large" in why()
     luz.sh(f"echo @{LUZ} >>{path}; meshctl check", check=False)
