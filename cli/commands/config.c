@@ -107,27 +107,51 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
  */
 typedef bool change_fn(struct edit *edit, const char *line, const json_t *old);
 
+/* Returns the address in `value` whose family differs from that of `wanted`, or one of length 0. */
+static struct address other_family_in(const char *value, const struct address *wanted)
+{
+	struct line words;
+	struct address present;
+
+	line_split(value, value + strlen(value), &words);
+	for (unsigned i = 0; i < words.count && i < LINE_FIELDS_MAX; i++) {
+		struct bytes word = words.fields[i];
+
+		if (address_parse((const char *)word.data, word.length, &present) == RESULT_OK &&
+		        present.length != wanted->length)
+			return present;
+	}
+	return (struct address){.length = 0};
+}
+
 /*
- * public_address can have one line per address family. A new address replaces only the line for its own
- * family; a host name or "auto" replaces both.
+ * public_address can have an address in each family, on one line or two. A single new address replaces only
+ * the one in its own family; anything else replaces both.
  */
 static void set_public_address(struct edit *edit, const char *line, const json_t *old)
 {
 	const char *value = edit->cli->argv[1];
-	struct address wanted, present;
-	bool is_address = address_parse(value, strlen(value), &wanted) == RESULT_OK;
-	char start[LINE_SIZE];
+	struct address wanted;
+	bool is_address = edit->cli->argc == 2 && address_parse(value, strlen(value), &wanted) == RESULT_OK;
+	char start[LINE_SIZE], kept[LINE_SIZE];
 
 	for (size_t i = 0; i < json_array_size(old); i++) {
 		const char *old_value = line_field(old, i, "value");
+		struct address other =
+		        is_address ? other_family_in(old_value, &wanted) : (struct address){.length = 0};
 
-		if (is_address && address_parse(old_value, strlen(old_value), &present) == RESULT_OK &&
-		        present.length != wanted.length)
-			continue;
 		snprintf(start, sizeof start, "public_address %s", old_value);
-		edit_line(edit, FILE_CONF, 0, start, NULL);
+		if (other.length > 0)
+			snprintf(kept, sizeof kept, "public_address %s", address_text(&other).text);
+		edit_line(edit, FILE_CONF, 0, start, other.length > 0 ? kept : NULL);
 	}
 	edit_line(edit, FILE_CONF, 0, line, line);
+}
+
+static bool has_several_values(const json_t *lines)
+{
+	return json_array_size(lines) > 1 ||
+	       (json_array_size(lines) == 1 && strpbrk(line_field(lines, 0, "value"), " \t") != NULL);
 }
 
 static bool set_line(struct edit *edit, const char *line, const json_t *old)
@@ -148,7 +172,7 @@ static bool set_line(struct edit *edit, const char *line, const json_t *old)
 		edit_line(edit, FILE_CONF, 0, start, line);
 		return true;
 	}
-	if (json_array_size(old) > 1 && strcmp(setting, "public_address") == 0) {
+	if (strcmp(setting, "public_address") == 0 && has_several_values(old)) {
 		set_public_address(edit, line, old);
 		return true;
 	}

@@ -132,10 +132,13 @@ def test_home_accepts_up_to_three_pins(server):
     assert server.ok("setup", "--dry-run", *home, "proxy", "container").endswith(" proxy container\n")
 
 
-def test_public_address_replaces_same_family_and_host_name_replaces_both(server):
-    server.append("meshd.conf", "public_address 203.0.113.21\npublic_address 2620:fe::9\n")
+@pytest.mark.parametrize("separator", ["\npublic_address ", " "])
+def test_public_address_replaces_same_family_and_host_name_replaces_both(server, separator):
+    server.append("meshd.conf", f"public_address 203.0.113.21{separator}2620:fe::9\n")
     server.ok("config", "set", "public_address", "203.0.113.22")
     assert sorted(server.ok("config", "get", "public_address").split()) == ["203.0.113.22", "2620:fe::9"]
+    server.ok("config", "set", "public_address", "203.0.113.23", "2620:fe::a")
+    assert server.ok("config", "get", "public_address") == "203.0.113.23 2620:fe::a\n"
     server.ok("config", "set", "public_address", "luz.dyn.example")
     assert server.ok("config", "get", "public_address") == "luz.dyn.example\n"
 
