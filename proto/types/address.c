@@ -149,16 +149,6 @@ bool address_is_private(const struct address *address)
 	       !address_is_tunneled(address);
 }
 
-struct address address_network(const struct address *address)
-{
-	enum { NETWORK_V4_BYTES = 3, NETWORK_V6_BYTES = 6 };
-	struct address network = {.length = address->length};
-
-	memcpy(network.bytes, address->bytes,
-	        address->length == ADDRESS_V4_BYTES ? NETWORK_V4_BYTES : NETWORK_V6_BYTES);
-	return network;
-}
-
 bool address_is_loopback(const struct address *address)
 {
 	return prefixes_contain(loopback, ARRAY_COUNT(loopback), address);

@@ -56,9 +56,6 @@ int address_compare(const struct address *a, const struct address *b);
 /* Returns true if `address` is one of the `count` addresses in `list`. */
 bool addresses_contain(const struct address *list, unsigned count, const struct address *address);
 
-/* Returns the /24 or /48 of an address. One client can easily control that many addresses. */
-struct address address_network(const struct address *address);
-
 /* Returns true for 127.0.0.0/8 and ::1. */
 bool address_is_loopback(const struct address *address);
 
