@@ -11,11 +11,6 @@
 
 /* --- Changes that endanger stored mail --- */
 
-static bool is_confirmed(const struct cli *cli, const char *question)
-{
-	return cli_option(cli, "--yes") != NULL || confirm(question, _("To go ahead anyway, add --yes."));
-}
-
 static bool has_relay(const struct cli *cli, const struct settings *settings)
 {
 	return settings->relay || config_has_relay_queue(&cli->paths);
@@ -31,7 +26,7 @@ static bool confirm_lifetime(const struct cli *cli, const struct config *old, un
 	        "Older messages will bounce if their next delivery attempt fails. To see their age, run:\n"
 	        "  meshctl queue\n"),
 	        old_days, days);
-	return is_confirmed(cli, _("Lower the queue lifetime?"));
+	return cli_confirm(cli, _("Lower the queue lifetime?"));
 }
 
 /* A retention period of 0 days means forever. */
@@ -45,7 +40,7 @@ static bool confirm_retention(const struct cli *cli, unsigned old_days, unsigned
 	              "  meshctl quarantine list\n",
 	              days),
 	        days);
-	return is_confirmed(cli, _("Shorten the retention period?"));
+	return cli_confirm(cli, _("Shorten the retention period?"));
 }
 
 bool config_confirm_change(const struct cli *cli, const struct config *old, const struct config *new)

@@ -325,8 +325,7 @@ static bool confirm_deletion(const struct cli *cli, unsigned count)
 	print(ngettext("%u quarantined message is selected.\n", "%u quarantined messages are selected.\n",
 	              count),
 	        count);
-	return confirm(_("Delete the selected mail permanently, without notifying anyone?"),
-	        _("To go ahead anyway, add --yes."));
+	return cli_confirm(cli, _("Delete the selected mail permanently, without notifying anyone?"));
 }
 
 static enum exit_status delete_each(

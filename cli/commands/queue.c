@@ -86,16 +86,13 @@ static bool confirm_release(const struct cli *cli, const char *request)
 	print("%s", _("Overdue mail bounces after one failed attempt, even if it is only greylisted.\n"
 	              "To protect mail that is less than 100 days old, first run:\n"
 	              "  meshctl config set queue_lifetime 100\n"));
-	return cli_option(cli, "--yes") != NULL ||
-	       confirm(_("Release the mail now?"), _("To go ahead anyway, add --yes."));
+	return cli_confirm(cli, _("Release the mail now?"));
 }
 
 static bool confirm_deletion(const struct cli *cli, const char *request)
 {
 	(void)request;
-	return cli_option(cli, "--yes") != NULL ||
-	       confirm(_("Delete this sender's queued outbound mail, without notifying anyone?"),
-	               _("To go ahead anyway, add --yes."));
+	return cli_confirm(cli, _("Delete this sender's queued outbound mail, without notifying anyone?"));
 }
 
 struct queue_action {

@@ -43,6 +43,9 @@ bool cli_is_interactive(const struct cli *cli);
 /* Reports that `init` has not run. */
 enum exit_status fail_not_set_up(void);
 
+/* Returns true if the command has --yes, or the operator answers yes. Otherwise prints an error. */
+bool cli_confirm(const struct cli *cli, const char *question);
+
 /* Reports that the option in `word`, "--NAME" or "--NAME=VALUE", already has another value. */
 enum exit_status fail_repeated_option(const char *word);
 
