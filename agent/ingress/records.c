@@ -31,8 +31,8 @@ static void index_message(void *context, struct quarantine_envelope envelope, bo
 static void reindex_if_changed(struct ingress *ingress)
 {
 	struct quarantine_index index = {.count = 0};
-	uint64_t stamp =
-	        quarantine_stamp(&ingress->paths); /* before listing: meshctl may still be deleting */
+	/* Read before listing, since meshctl may still be deleting. */
+	uint64_t stamp = quarantine_stamp(&ingress->paths);
 
 	ingress->is_index_stale |= ingress->quarantine_stamp != stamp;
 	if (!ingress->is_index_stale || ingress_now_ms(ingress) < ingress->reindex_ms)

@@ -98,8 +98,8 @@ void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct po
 {
 	const char *const argv[] = {fetch->curl, "-q", "-fsS", "--max-filesize", "65536", "--write-out",
 	        "%{http_code}", "--config", "-", NULL};
-	struct buffer config = {
-	        .max = SIZE_MAX}; /* arguments would show every user where friends send mail */
+	/* Passed as input, since arguments would show every user where friends send mail. */
+	struct buffer config = {.max = SIZE_MAX};
 	struct process_result result;
 
 	buffer_printf(&config, "url = https://mta-sts.%s/.well-known/mta-sts.txt\n", domain);

@@ -27,8 +27,7 @@ enum {
 	NO_GROUP = 65534, /* for an owner without an account, such as a container's user */
 };
 
-/* Replaces the first `length` bytes of `path` with the target of `link`. Returns false if that is too long.
- */
+/* Replaces the first `length` bytes of `path` with the target of `link`. Returns false if too long. */
 static bool expand_link(int link, char path[static PATH_MAX], size_t length)
 {
 	char target[PATH_MAX];

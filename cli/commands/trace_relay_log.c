@@ -158,8 +158,7 @@ static void read_delivery(struct log_reader *reader, struct log_line *line, char
 		add_if_match(reader, line);
 }
 
-/* Returns true if `text` is the end of a rejection: " proto=NAME helo=<NAME>". Postfix removes ">" from both.
- */
+/* Tests for the end of a rejection: " proto=NAME helo=<NAME>". Postfix removes ">" from both names. */
 static bool is_rejection_end(char *text)
 {
 	const char *bracket = strchr(text, '>');

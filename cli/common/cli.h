@@ -85,8 +85,7 @@ bool has_friend_named(const struct settings *settings, const char *name);
  */
 enum exit_status become_ingress_user(const struct cli *cli);
 
-/* Returns the number of quarantined messages, or 0 if this user may not know. Also in commands/quarantine.c.
- */
+/* Returns the number of quarantined messages, or 0 without permission. Also in commands/quarantine.c. */
 unsigned count_quarantined(const struct cli *cli);
 
 /* The valid values of PART in `meshctl setup PART`. Ends with NULL. */

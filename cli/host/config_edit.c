@@ -256,8 +256,7 @@ static enum exit_status fail_invalid_result(const struct edit *edit, const struc
 	        config_error_reason(error).text);
 }
 
-/* Returns true if `config` is further over a limit than the saved files. Repairing those is always allowed.
- */
+/* Returns true if `config` is further over a limit than the saved files. A repair is always allowed. */
 static bool adds_excess(const struct paths *paths, const struct config *config, struct config_error *error)
 {
 	struct config saved;

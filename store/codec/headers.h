@@ -10,7 +10,7 @@
 #include "proto/util/bytes.h"
 
 enum {
-	HEADER_SCANNED_MAX = 65536, /* bytes at the start of a message; relays reject a longer header */
+	HEADER_SCANNED_MAX = 65536, /* bytes at the start of a message; later headers are not found */
 	/* These sizes include the NUL. */
 	SUBJECT_SIZE = 160,
 	DISPLAY_NAME_SIZE = 80,

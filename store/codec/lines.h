@@ -31,8 +31,7 @@ struct lines lines_of(struct bytes text);
 /* Returns true if `text` is in UTF-16, which cannot be read. Check this in a file that people write. */
 bool lines_are_utf16(struct bytes text);
 
-/* Returns the next line in `out`, even if it is empty or a comment, without its line end. False at the end.
- */
+/* Reads the next line without its line end, even if it is empty or a comment. Returns false at the end. */
 bool lines_next_raw(struct lines *lines, struct bytes *out);
 
 /* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */

@@ -39,8 +39,7 @@ bool spf_read_name(const char *argument, const char *domain, char name[DNS_NAME_
 /* Reads an "ip4" or "ip6" term. Returns false if `term` is neither, or is invalid. */
 bool spf_read_network(const char *term, struct prefix *network);
 
-/* Reads the prefix length that the argument of "a" or "mx" gives `network`. Returns false if it is invalid.
- */
+/* Sets the prefix length of `network` from the argument of "a" or "mx". Returns false if it is invalid. */
 bool spf_read_host_prefix(const char *argument, struct prefix *network);
 
 /* Expands the common macros (RFC 7208 7.2) that are the same for every message from `address`. */
