@@ -3,9 +3,9 @@
  * Queue flush: makes the MTA retry a member's queued mail as soon as its home is back (SPEC 8.11), without
  * waiting for the MTA's backoff.
  *
- * A flush is requested when the home monitor sees a recovery or a hold ends, and once more after greylisting
- * has run out. Further attempts are left to the MTA, because fail2ban counts each against the original
- * sender.
+ * A flush is requested when the home monitor sees a recovery, a hold ends or a closed route reopens, and once
+ * more after greylisting has run out. Further attempts are left to the MTA, because fail2ban counts each
+ * against the original sender.
  *
  * A flush is also requested, with a backoff of up to 5 min, when a home passes its probes but was down for
  * the last delivery. This covers outages shorter than the probe interval, and deliveries that were still

@@ -24,7 +24,7 @@ struct route_owner {
 	struct token_bucket changes; /* rate limit for `next_hop` and `size_limit` changes */
 	unsigned route_count;
 	uint64_t generation;  /* table generation when its next hop or a route last changed */
-	unsigned resumptions; /* times one of its routes came off hold */
+	unsigned resumptions; /* times one of its routes came off hold or reopened */
 
 	uint64_t queued_messages, queued_kib; /* totals across its domains */
 	struct queue_quota quota;

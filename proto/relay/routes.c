@@ -39,6 +39,14 @@ static void mark_changed(struct routes *routes, struct route *route)
 		owner->generation = routes->generation;
 }
 
+/* Returns true if queued mail may now get through: a hold has ended, or a closed route is open again. */
+static bool is_resumption(enum route_state previous, enum route_state state)
+{
+	if (previous == ROUTE_ON_HOLD)
+		return route_state_delivers(state);
+	return !route_state_is_leased(previous) && route_state_is_leased(state);
+}
+
 /* Sets the route's state, logging significant transitions with `cause`. */
 static void set_state(struct pass *pass, struct route *route, enum route_state state, const char *cause)
 {
@@ -54,7 +62,7 @@ static void set_state(struct pass *pass, struct route *route, enum route_state s
 
 	route->state = state;
 	mark_changed(pass->routes, route);
-	if (previous == ROUTE_ON_HOLD && route_state_delivers(state) && owner != NULL)
+	if (owner != NULL && is_resumption(previous, state))
 		owner->resumptions++;
 	if (!route_state_delivers(previous) || !route_state_delivers(state))
 		route_persist(pass->ctx, route);

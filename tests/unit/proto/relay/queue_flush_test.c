@@ -243,7 +243,57 @@ static void leaves_mail_that_is_deferred_after_the_recovery_to_the_mta(void **st
 	assert_int_equal(flushes_in(2 * MINUTE_MS), 0);
 }
 
+/* Starts with mail queued for ana's own domain, which her ingress defers. */
+static struct queue_stats *start_with_own_mail(void)
+{
+	static struct domain_name own = {"ana.test"};
+	struct queue_stats *queued = rig_queue("ana.test", 1);
+
+	queued->deferral = DEFERRAL_REPLY;
+	queued->reply_code = 451;
+	rig.settings.domains = &own;
+	rig.settings.domain_count = 1;
+	rig_set_mx(&ana);
+	rig_reload();
+	rig_pass(10 * MINUTE_MS);
+	return queued;
+}
+
+static unsigned flushes_after_setting_domain_count(unsigned count)
+{
+	rig.record.jobs[JOB_FLUSH] = 0;
+	rig.settings.domain_count = count;
+	rig_reload();
+	rig_pass(SECOND_MS);
+	return rig.record.jobs[JOB_FLUSH];
+}
+
+static void flushes_when_a_removed_domain_is_added_again(void **state)
+{
+	(void)state;
+	start_with_own_mail();
+	assert_int_equal(flushes_after_setting_domain_count(0), 0);
+	assert_int_equal(flushes_in(HOUR_MS), 0);
+	assert_int_equal(flushes_after_setting_domain_count(1), 1);
+	assert_string_equal(rig.record.latest[JOB_FLUSH].domains.names[0], "ana.test");
+}
+
+static void does_not_flush_when_a_route_only_passes_its_quota(void **state)
+{
+	struct queue_stats *queued = start_with_own_mail();
+
+	(void)state;
+	queued->count = 10 * 1000 * 1000;
+	assert_int_equal(flushes_in(HOUR_MS), 0);
+	assert_int_equal(rig_state("ana.test"), ROUTE_OVER_QUOTA);
+	queued->count = 1;
+	assert_int_equal(flushes_in(HOUR_MS), 0);
+	assert_int_equal(rig_state("ana.test"), ROUTE_ACTIVE);
+}
+
 UNIT_MAIN(RIG_TEST(flushes_a_members_domains_when_its_home_is_back),
+        RIG_TEST(flushes_when_a_removed_domain_is_added_again),
+        RIG_TEST(does_not_flush_when_a_route_only_passes_its_quota),
         RIG_TEST(flushes_listed_mail_at_once_and_only_once),
         RIG_TEST(flushes_another_domain_when_the_running_listing_ends),
         RIG_TEST(flushes_a_domain_that_the_running_listing_was_too_early_for),
