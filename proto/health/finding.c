@@ -156,6 +156,13 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 	return warning->canary == CANARY_REFUSED;
 }
 
+/* Returns true if the relays in a static MX fail, and `warning` names one that could be added to it. */
+static bool offers_another_relay(const struct finding *warning, const struct finding *diagnosis)
+{
+	return diagnosis->found_in == STAGE_REACHABILITY && warning->code == FINDING_MX_ADDRESSES_WRONG &&
+	       warning->detail != NULL && strcmp(warning->detail, "missing") == 0;
+}
+
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)
 {
 	if (cause->code == FINDING_OFFLINE)
@@ -164,7 +171,7 @@ bool finding_explains(const struct finding *cause, bool is_diagnosis, const stru
 	        (cause->code == FINDING_RELAY_NOT_CONNECTED && !warning->has_member))
 		return false;
 	if (is_diagnosis && finding_state(cause->code) == EVIDENCE_BROKEN &&
-	        has_cause(warning->code, broken_domain))
+	        has_cause(warning->code, broken_domain) && !offers_another_relay(warning, cause))
 		return !are_different(cause->domain, warning->domain);
 	if (cause->has_member && warning->has_member && memcmp(cause->member, warning->member, KEY_SIZE) != 0)
 		return false;

@@ -236,6 +236,35 @@ static void warns_about_missing_or_draining_relay(void **state)
 	expect("no_relay_offered/none_fixed");
 }
 
+static void offers_a_missing_relay_while_the_listed_one_is_down(void **state)
+{
+	const struct finding *warning;
+
+	(void)state;
+	set_addresses(1 << ANA);
+	expect_warning("mx_addresses_wrong/missing", EVA);
+	cluster.nodes[ANA].is_offline = true;
+	cluster_wait(600);
+	assert_int_equal(cluster_view(LUZ).domains[0].state, EVIDENCE_BROKEN);
+	warning = cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG);
+	assert_non_null(warning);
+	assert_int_equal(address_compare(&warning->address, &cluster.nodes[EVA].settings.public4), 0);
+	set_addresses(1 << ANA | 1 << EVA); /* as the remedy says */
+	cluster_wait(600);
+	expect("ok");
+}
+
+static void offers_no_missing_relay_while_all_relays_are_down(void **state)
+{
+	(void)state;
+	set_addresses(1 << ANA);
+	expect_warning("mx_addresses_wrong/missing", EVA);
+	cluster.nodes[ANA].is_offline = cluster.nodes[EVA].is_offline = true;
+	cluster_wait(600);
+	expect("relays_not_connected");
+	assert_null(cluster_warning(LUZ, FINDING_MX_ADDRESSES_WRONG));
+}
+
 static void warns_once_about_an_address_that_several_domains_lack(void **state)
 {
 	static struct domain_name domains[] = {{"luz.test"}, {"tienda.test"}};
@@ -545,6 +574,8 @@ UNIT_MAIN(STATIC_TEST(a_bouncing_relay_is_not_ok_once_its_link_is_down),
         STATIC_TEST(diagnoses_missing_final_dot), STATIC_TEST(relay_with_backlog_is_not_removable),
         STATIC_TEST(fails_while_mx_lists_bouncing_relay), STATIC_TEST(warns_about_missing_or_draining_relay),
         STATIC_TEST(warns_once_about_an_address_that_several_domains_lack),
+        STATIC_TEST(offers_a_missing_relay_while_the_listed_one_is_down),
+        STATIC_TEST(offers_no_missing_relay_while_all_relays_are_down),
         STATIC_TEST(friend_probe_verifies_local_relay),
         STATIC_TEST(warning_names_the_listed_address_of_a_silent_relay),
         STATIC_TEST(mta_sts_holds_back_the_mx_and_dane_does_not),
