@@ -352,6 +352,18 @@ static void update_reached_publisher(const struct world *world, const struct nod
 		world->mail->has_reached_publisher[home->index] |= reachable[i] || world->pool_count == 0;
 }
 
+/* Without a pool, only a home's meshd can get its MX host to list a relay that it does not list yet. */
+static bool may_be_published(const struct world *world, const struct node *home, const struct node *relay)
+{
+	if (world->pool_count > 0 || home->core != NULL)
+		return true;
+	for (unsigned i = 0; i < home->static_address_count; i++) {
+		if (address_compare(&home->static_addresses[i], &relay->public) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* The home's own route counts only while it has power, since its friends may not know the domain yet. */
 static bool is_routable(const struct world *world, const struct domain *domain)
 {
@@ -361,7 +373,8 @@ static bool is_routable(const struct world *world, const struct domain *domain)
 		const struct node *node = &world->nodes[i];
 
 		if (node != domain->home || !node_has_fault(world, node, FAULT_POWER_OFF))
-			has_route |= node->mta.accepts_since_ms[domain->index] > 0;
+			has_route |= node->mta.accepts_since_ms[domain->index] > 0 &&
+			             may_be_published(world, domain->home, node);
 	}
 	return has_route && world->mail->has_reached_publisher[domain->home->index] &&
 	       domain_is_set_up(world, domain);
