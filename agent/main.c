@@ -14,6 +14,7 @@
 #include "agent/idn_filter.h"
 #include "agent/jobs/worker.h"
 #include "agent/policy_server.h"
+#include "agent/route_lookup.h"
 #include "agent/sts/server.h"
 
 static const struct option options[] = {
@@ -23,6 +24,7 @@ static const struct option options[] = {
         {"policy", required_argument, NULL, 'P'},     /* for the relay's Postfix */
         {"idn-filter", no_argument, NULL, 'i'},       /* for the relay's Postfix */
         {"sts-lookup", required_argument, NULL, 's'}, /* for the relay's Postfix */
+        {"route-lookup", no_argument, NULL, 'r'},     /* for the relay's Postfix */
         {"guard-port", no_argument, NULL, 'g'},       /* for the unit meshd-relay-guard@ */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
@@ -39,7 +41,7 @@ int main(int argc, char **argv)
 {
 	const char *net = NULL, *prefix = "", *job = NULL, *policy = NULL, *sts_cache = NULL;
 	struct paths paths;
-	bool is_guard = false;
+	bool is_guard = false, is_route_lookup = false;
 	int option;
 
 	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -61,6 +63,9 @@ int main(int argc, char **argv)
 			break;
 		case 'g':
 			is_guard = true;
+			break;
+		case 'r':
+			is_route_lookup = true;
 			break;
 		case 'i':
 			return idn_filter_serve(stdin, stdout) ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -85,6 +90,8 @@ int main(int argc, char **argv)
 	paths_init(&paths, prefix, net);
 	if (is_guard)
 		guard_main(&paths);
+	if (is_route_lookup)
+		return route_lookup_serve(&paths, stdin, stdout) ? EXIT_SUCCESS : EXIT_FAILURE;
 	if (policy != NULL)
 		return policy_server_main(&paths, policy);
 	return job != NULL ? worker_main(&paths, job) : daemon_run(&paths);

@@ -29,12 +29,12 @@ struct route_recipients {
 	bool is_limited; /* the milter's table marks the route as "listed" */
 };
 
-static struct route_entry *find_route(const struct stored_routes *routes, const char *domain)
+/* --- The stored routes --- */
+
+struct route_entry *stored_routes_find(const struct stored_routes *routes, const char *domain)
 {
 	return sorted_find(routes->list, routes->count, sizeof *routes->list, domain, by_name_at);
 }
-
-/* --- The stored routes --- */
 
 void stored_routes_add(struct stored_routes *routes, const struct route_entry *route)
 {
@@ -70,7 +70,7 @@ void stored_routes_merge(struct stored_routes *routes, const struct route_maps_r
 
 	for (unsigned i = 0; i < request->count; i++) {
 		const struct route_entry *wanted = &request->routes[i];
-		struct route_entry *stored = find_route(routes, wanted->domain);
+		struct route_entry *stored = stored_routes_find(routes, wanted->domain);
 
 		if (!is_usable(wanted)) {
 			/* meshd sends no pins until it has the owner's card, but its state still applies. */
@@ -224,7 +224,7 @@ static char *milter_table(
 	struct buffer out = {.max = SIZE_MAX};
 
 	for (unsigned i = 0; i < lists->count; i++) {
-		const struct route_entry *route = find_route(routes, lists->lists[i].domain);
+		const struct route_entry *route = stored_routes_find(routes, lists->lists[i].domain);
 
 		if (route != NULL) {
 			known[route - routes->list].has_list = true;
@@ -246,7 +246,7 @@ static char *milter_table(
 		buffer_append_texts(&out, "\n");
 	}
 	for (unsigned i = 0; i < lists->count; i++) {
-		const struct route_entry *route = find_route(routes, lists->lists[i].domain);
+		const struct route_entry *route = stored_routes_find(routes, lists->lists[i].domain);
 
 		if (route != NULL && known[route - routes->list].is_limited)
 			append_addresses(&out, &lists->lists[i]);

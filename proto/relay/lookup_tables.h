@@ -39,6 +39,9 @@ struct lookup_tables {
 	char *milter;              /* owned; see agent/milter/route_file.h */
 };
 
+/* Returns the route for `domain`, or NULL. */
+struct route_entry *stored_routes_find(const struct stored_routes *routes, const char *domain);
+
 /* Appends a route, borrowing its domain. After the last one, call stored_routes_sort(). */
 void stored_routes_add(struct stored_routes *routes, const struct route_entry *route);
 

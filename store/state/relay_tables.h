@@ -15,7 +15,7 @@
  * If `routes` and its spare are lost, only relay_tables_restore() writes anything: missing tables make
  * Postfix defer mail, whereas empty ones would route queued mail by MX (SPEC 12.1).
  *
- * Each function sets the umask to 022. On failure, it returns false and sets `error`.
+ * Each function that writes sets the umask to 022. On failure, it returns false and sets `error`.
  */
 #pragma once
 
@@ -32,3 +32,6 @@ bool relay_tables_set_recipients(
 
 /* Writes the tables from the stored routes or, if those are missing or empty, from root's `copy` of them. */
 bool relay_tables_restore(const struct paths *paths, struct bytes copy, struct reason *error);
+
+/* Looks `domain` up in the stored routes. Returns false if they are unreadable, missing or empty. */
+bool relay_tables_find_route(const struct paths *paths, const char *domain, bool *is_routed);
