@@ -211,6 +211,16 @@ def test_a_bounce_belongs_to_the_message_with_its_queue_id(search):
 
 
 @pytest.mark.parametrize(
+    ("recipient", "queue_id", "is_bounced"),
+    [("josé@far.example", "Q1", True), ("josé@far.example", "Q2", False), ("jose@far.example", "Q1", False)],
+)
+def test_a_bounce_may_respell_only_a_unicode_recipient(search, recipient, queue_id, is_bounced):
+    bounce = record(3, 1, "send-bounced", "jos\\x{E9}@far.example")
+    bounce |= {"sender": SENT["sender"], "queue_id": queue_id}
+    assert ("Bounced" in search([{**SENT, "recipient": recipient}, bounce], "tia")) == is_bounced
+
+
+@pytest.mark.parametrize(
     ("change", "queue"),
     [
         ({"sender": ""}, {}),

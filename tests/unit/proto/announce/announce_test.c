@@ -144,6 +144,25 @@ static void domains_that_do_not_fit_are_logged(void **state)
 	assert_true(domains_contain(members.self->card.domains, domains[5000].text));
 }
 
+static void domains_end_once_they_fill_their_space_exactly(void **state)
+{
+	enum { LINE_BYTES = sizeof "00000.ana.tests", FITTING = CARD_OWN_DOMAINS_MAX / LINE_BYTES };
+	static struct domain_name domains[FITTING + 1];
+
+	(void)state;
+	assert_int_equal(FITTING * LINE_BYTES, CARD_OWN_DOMAINS_MAX);
+	for (unsigned i = 0; i <= FITTING; i++)
+		snprintf(domains[i].text, sizeof domains[i].text, "%05u.ana.tests", i);
+	settings.domains = domains;
+	settings.domain_count = FITTING;
+	reload();
+	assert_true(domains_contain(members.self->card.domains, domains[FITTING - 1].text));
+	assert_int_equal(count_events(&ctx, EVENT_CARD_TRUNCATED), 0);
+	settings.domain_count++;
+	reload();
+	assert_int_equal(members.self->card.domains.length, CARD_OWN_DOMAINS_MAX);
+}
+
 /* SPEC 4.3 */
 static void detects_clone_after_second_conflicting_beacon(void **state)
 {
@@ -212,6 +231,7 @@ static void first_beacon_waits_five_seconds_for_mta_probe(void **state)
 
 UNIT_MAIN(CASE(signs_card_only_when_it_changes), CASE(signs_beacon_every_two_minutes_and_after_change),
         CASE(large_community_does_not_slow_relay_beacons), CASE(relay_selects_itself),
-        CASE(domains_that_do_not_fit_are_logged), CASE(detects_clone_after_second_conflicting_beacon),
+        CASE(domains_that_do_not_fit_are_logged), CASE(domains_end_once_they_fill_their_space_exactly),
+        CASE(detects_clone_after_second_conflicting_beacon),
         CASE(observer_offers_nothing_and_pin_survives_lost_tls_key),
         CASE(updates_card_immediately_for_each_input), CASE(first_beacon_waits_five_seconds_for_mta_probe))

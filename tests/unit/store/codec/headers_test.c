@@ -92,6 +92,7 @@ static void finds_the_address_and_name_in_from(void **state)
 	static const char *const cases[][3] = {
 	        {"From: a@b\n", "a@b", ""},
 	        {"from:a@b (Ana <c@d>), e@f\n", "a@b", ""},
+	        {"From: (x (y) <c@d>) <a@b>\n", "a@b", "(x (y) <c@d>)"},
 	        {"From: \"Gil, <c@d>\"\n\t<a@b>\n", "a@b", "Gil, <c@d>"},
 	        {"From: =?utf-8?Q?T=C3=ADa=0A?= <a@b>\n", "a@b",
 	                "T\xc3\xad"
