@@ -36,7 +36,7 @@ const char *const finding_variant_names[FINDING_VARIANTS] = {
         [VARIANT_PUBLISHER_SILENT] = "publisher_silent",
         [VARIANT_UNSENT] = "unsent",
         [VARIANT_HELD] = "held",
-        [VARIANT_DELETED] = "deleted",
+        [VARIANT_WAITING] = "waiting",
         [VARIANT_SPF_TERM] = "spf_term",
         [VARIANT_SPF_UNREAD] = "spf_unread",
         [VARIANT_STALE] = "stale",
@@ -118,8 +118,8 @@ static bool have_same_detail(const struct finding *a, const struct finding *b)
 
 enum finding_variant finding_separate_variant(const struct finding *finding)
 {
-	bool is_separate = finding->variant == VARIANT_DELETED || finding->variant == VARIANT_SPF_TERM ||
-	                   finding->variant == VARIANT_SPF_UNREAD || finding->variant == VARIANT_STALE;
+	bool is_separate = finding->variant == VARIANT_SPF_TERM || finding->variant == VARIANT_SPF_UNREAD ||
+	                   finding->variant == VARIANT_STALE;
 
 	return is_separate ? finding->variant : VARIANT_NONE;
 }

@@ -29,7 +29,7 @@ static uint64_t extent_of(const struct finding *finding)
 {
 	if (finding->code == FINDING_RELAY_FAILS) /* bouncing or losing mail is worse than deferring it */
 		return finding->canary == CANARY_REFUSED || finding->canary == CANARY_ACCEPTED;
-	if (finding->code == FINDING_SPF_LACKS_EXIT && finding->detail != NULL) /* all mail waits */
+	if (finding->variant == VARIANT_WAITING) /* worse than any number of missing exits */
 		return EXITS_MAX + 1;
 	return finding_has_trait(finding->code, TRAIT_GROWS) ? finding->count : 0;
 }
