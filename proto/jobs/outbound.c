@@ -51,7 +51,6 @@ static const struct field spf_result_fields[] = {
         ARRAY_FIELD(struct spf_result, senders, count, SPF_SENDERS_MAX, &spf_sender_schema),
         FLAG_FIELD(struct spf_result, has_record),
         FIELD(FIELD_FLAG, struct spf_result, has_duplicate, 0, .is_optional = true),
-        FIELD(FIELD_FLAG, struct spf_result, uses_mx, 0, .is_optional = true),
         FIELD(FIELD_UINT, struct spf_result, ttl_s, UINT32_MAX),
         FREE_TEXT_FIELD(struct spf_result, wanted),
         FREE_TEXT_FIELD(struct spf_result, unchanged),
@@ -87,6 +86,18 @@ bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_la
 	        (skip_prefix(&term, domain) || skip_prefix(&term, "%{d}") || skip_prefix(&term, "%{o}")))
 		skip_prefix(&term, ".");
 	return term[0] == '\0' || term[0] == '/';
+}
+
+bool spf_passes_relays(const struct spf_result *spf)
+{
+	return spf->mx_term.text[0] != '\0';
+}
+
+bool spf_passes_mx_hosts(const struct spf_result *spf)
+{
+	const char *term = spf->mx_term.text;
+
+	return skip_prefix(&term, "mx");
 }
 
 const struct spf_sender *spf_find_sender(

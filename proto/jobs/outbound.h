@@ -71,7 +71,6 @@ struct spf_result {
 	unsigned count;
 	bool has_record;
 	bool has_duplicate;             /* there are several records, which makes all of them invalid */
-	bool uses_mx;                   /* the record authorizes the domain's own MX hosts */
 	uint32_t ttl_s;                 /* TTL of the SPF record */
 	struct reason error;            /* what makes the record unusable; if set, there is no suggestion */
 	char terms[SPF_RECORD_MAX + 1]; /* as published, without the version */
@@ -80,7 +79,8 @@ struct spf_result {
 	char unchanged[SPF_RECORD_MAX + 1]; /* if `wanted` is "": the record to which offers can be added */
 	enum exit_host host;                /* JOB_EXIT_HOST only */
 
-	struct spf_term mx_term;    /* a term, maybe in an included record, that passes our relays; or "" */
+	/* A term that passes our relays, or "": the record's own "mx", or else one that may be included. */
+	struct spf_term mx_term;
 	bool is_partly_read;        /* a lookup failed, so `mx_term` may be empty in error */
 	struct reason lookup_error; /* of that lookup */
 	/* Lookups left, in all and of those that may find no address (RFC 7208 4.6.4). 0 if unknown. */
@@ -98,5 +98,11 @@ struct spf_term spf_sender_term(const struct spf_sender *sender, const char *inc
 
 /* Returns true if `term` authorizes the MX hosts of `domain`, or is "a:OWN_LABEL.*" (unless that is NULL). */
 bool spf_term_is_own_mx(const char *term, const char *domain, const char *own_label);
+
+/* Returns true if the record passes our relays, either as MX hosts or by the name of our MX host. */
+bool spf_passes_relays(const struct spf_result *spf);
+
+/* Returns true if the record passes all the domain's MX hosts, and not just ours. */
+bool spf_passes_mx_hosts(const struct spf_result *spf);
 
 extern const struct schema spf_sender_schema, spf_request_schema, spf_result_schema;

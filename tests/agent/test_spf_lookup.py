@@ -302,10 +302,19 @@ def test_suggests_neutral_record_if_none_exists(look_up):
 
 
 @pytest.mark.parametrize(
-    "term, uses_mx", [("+MX/24", True), (f"mx:{DOMAIN}.", True), ("-mx", False), ("mx:other.example", False)]
+    "terms, mx_term",
+    [
+        ("+MX/24", "MX"),
+        (f"mx:{DOMAIN}.", f"mx:{DOMAIN}."),
+        ("-mx", ""),
+        ("mx:other.example", ""),
+        (f"a:{LABEL}.{DOMAIN} mx", "mx"),
+        (f"mx a:{LABEL}.{DOMAIN}", "mx"),
+        (f"include:none.{DOMAIN} mx", "mx"),  # the evaluation ends at the include
+    ],
 )
-def test_reports_whether_the_record_relies_on_the_mx(look_up, term, uses_mx):
-    assert look_up(f"v=spf1 {term} -all", senders=()).get("uses_mx", False) == uses_mx
+def test_reports_whether_the_record_relies_on_the_mx(look_up, terms, mx_term):
+    assert look_up(f"v=spf1 {terms} -all", senders=(), own_label=LABEL)["mx_term"] == mx_term
 
 
 @pytest.mark.parametrize(

@@ -190,12 +190,10 @@ static unsigned follow(struct spf_evaluation *evaluation, const char *domain, co
 static void note_mx_term(struct spf_evaluation *evaluation, const char *term)
 {
 	const struct spf_request *request = evaluation->request;
-	const char *word = spf_without_qualifier(term);
 
-	if ((evaluation->depth == 0 || strchr(term, ':') != NULL) &&
+	if (evaluation->mx_term.text[0] == '\0' && (evaluation->depth == 0 || strchr(term, ':') != NULL) &&
 	        spf_term_is_own_mx(term, request->domain, request->own_label))
-		snprintf(evaluation->mx_term.text, sizeof evaluation->mx_term.text, "%.*s",
-		        (int)strcspn(word, "/"), word);
+		evaluation->mx_term = spf_bare_term(term);
 }
 
 /* Evaluates "a", "mx", "exists" or "ptr". */

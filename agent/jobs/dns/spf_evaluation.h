@@ -38,7 +38,7 @@ struct spf_evaluation {
 
 	unsigned lookups, void_lookups;
 	unsigned depth;          /* of includes and redirects */
-	struct spf_term mx_term; /* as in struct spf_result */
+	struct spf_term mx_term; /* as in struct spf_result; the first one stays */
 	bool is_incomplete;      /* part of the record could not be followed, so the counts may be too low */
 	bool is_uncertain;       /* an answer may differ for receivers, so even a sole SPF_FAIL is in doubt */
 	struct reason error;     /* with SPF_TEMPERROR: the last query that failed */

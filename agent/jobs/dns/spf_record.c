@@ -51,6 +51,15 @@ const char *spf_without_qualifier(const char *term)
 	return term + (strchr("+-~?", term[0]) != NULL);
 }
 
+struct spf_term spf_bare_term(const char *term)
+{
+	const char *word = spf_without_qualifier(term);
+	struct spf_term bare;
+
+	snprintf(bare.text, sizeof bare.text, "%.*s", (int)strcspn(word, "/"), word);
+	return bare;
+}
+
 const char *spf_mechanism(const char *term, const char *name)
 {
 	const char *word = spf_without_qualifier(term);

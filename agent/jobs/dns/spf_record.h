@@ -24,6 +24,9 @@ bool spf_next_term(const char **rest, char term[SPF_TERM_SIZE]);
 /* Skips a leading "+", "-", "~" or "?". */
 const char *spf_without_qualifier(const char *term);
 
+/* Returns `term` without its qualifier and prefix length. */
+struct spf_term spf_bare_term(const char *term);
+
 /* If `term` is the mechanism `name`, returns its argument: "", ":host.example/24" or the like. Else NULL. */
 const char *spf_mechanism(const char *term, const char *name);
 
