@@ -26,7 +26,7 @@ static void clear_preferred(struct mx_status *status)
 static void status_fini(struct mx_status *status)
 {
 	clear_preferred(status);
-	free(status->pool_records);
+	free(status->member_records);
 	free(status->domain);
 	free(status->host);
 	reason_store(&status->reason, &no_reason);
@@ -205,10 +205,10 @@ const struct mx_record *mx_find_owner(const struct context *ctx, const struct me
 }
 
 /* For a local domain, stores the MX records that point into a pool or to a member. */
-static void store_pool_records(struct mx_status *status, const struct context *ctx,
+static void store_member_records(struct mx_status *status, const struct context *ctx,
         const struct members *members, const struct mx_answer *answer)
 {
-	status->pool_record_count = 0;
+	status->member_record_count = 0;
 	if (!settings_claims(ctx->settings, status->domain))
 		return;
 	for (unsigned i = 0; i < answer->record_count; i++) {
@@ -219,7 +219,7 @@ static void store_pool_records(struct mx_status *status, const struct context *c
 		if (!settings_is_pool_host(ctx->settings, host) &&
 		        !mx_host_is_member_name(ctx, members, host, key))
 			continue;
-		record = array_add(&status->pool_records, &status->pool_record_count, sizeof *record);
+		record = array_add(&status->member_records, &status->member_record_count, sizeof *record);
 		*record = answer->records[i];
 	}
 }
@@ -286,7 +286,7 @@ static void store_answer(struct mx_monitor *monitor, struct context *ctx, const 
 	status->names_a_key = false;
 	for (unsigned i = 0; i < answer->record_count; i++)
 		status->names_a_key |= key16_parse_label(answer->records[i].host, (uint8_t[KEY16_SIZE]){0});
-	store_pool_records(status, ctx, members, answer);
+	store_member_records(status, ctx, members, answer);
 	store_preferred(ctx->settings, status, answer, owner_record);
 }
 

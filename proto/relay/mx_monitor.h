@@ -53,8 +53,8 @@ struct mx_status {
 	unsigned preferred_count;
 	enum sts_record sts; /* whether a local domain has an MTA-STS record; kept if the lookup fails */
 	/* Local domains only: MX records that point to an individual relay in a pool, or to a member. */
-	struct mx_record *pool_records;
-	unsigned pool_record_count;
+	struct mx_record *member_records;
+	unsigned member_record_count;
 
 	/* Status of the latest lookup. MX_LOOKUP_OK if the whole job failed, which is a local problem. */
 	enum mx_lookup_status last_lookup;

@@ -100,8 +100,8 @@ struct finding mx_guard_after_change(const struct context *ctx, const struct mem
 {
 	struct finding diagnosis = finding_make(FINDING_NONE, NULL, NULL);
 
-	for (unsigned i = 0; i < mx->pool_record_count; i++) {
-		const struct mx_record *record = &mx->pool_records[i];
+	for (unsigned i = 0; i < mx->member_record_count; i++) {
+		const struct mx_record *record = &mx->member_records[i];
 		struct finding finding = classify_pool_host(ctx, members, record->host,
 		        record->preference == mx->preference, relays, relay_count);
 
