@@ -27,6 +27,7 @@ static const struct code_text failure_texts[] = {
         {"tls-failed", N_("the TLS handshake failed")},
         {"text-after-starttls", N_("plain text received after STARTTLS")},
         {"wrong-tls-key", N_("the TLS key does not match the pinned key")},
+        {"exits-skipped", N_("every exit is skipped because of SPF")},
         {"postmaster-only", N_("the alert went to your local postmaster instead")},
         {"bad-certificate", N_("the certificate is not valid for this host name")},
         {"no-own-tls-key", N_("the machine running the test cannot read its tls.pem")},

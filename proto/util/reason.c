@@ -31,6 +31,7 @@ const char *const failure_names[FAILURES] = {
         [FAILURE_WRONG_TLS_KEY] = "wrong-tls-key",
         [FAILURE_BAD_CERTIFICATE] = "bad-certificate",
         [FAILURE_NO_OWN_TLS_KEY] = "no-own-tls-key",
+        [FAILURE_EXITS_SKIPPED] = "exits-skipped",
         [FAILURE_POSTMASTER_ONLY] = "postmaster-only",
         [FAILURE_NO_SYSTEM_RESOLVER] = "no-system-resolver",
         [FAILURE_NO_CONFIGURED_RESOLVER] = "no-configured-resolver",

@@ -91,7 +91,7 @@ static void record_result(struct exit_link *link)
 	exits_record_reply(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
 	link->has_exit |= is_accepted;
 	if (link->has_exit || link->tried == 1 || exit_reply_takes_precedence(result, &link->answer.result))
-		link->answer = (struct exit_answer){*current_exit(link), *result};
+		link->answer = (struct exit_answer){.exit = *current_exit(link), .result = *result};
 	if (link->has_exit && exchange_can_continue(&link->exchange))
 		return;
 	disconnect(link);
@@ -167,9 +167,8 @@ static void try_exits(struct exit_link *link)
 	link->exits = exits_list(ingress->settings, &ingress->roster);
 	exits_shuffle(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
 	link->tried = 0;
-	link->answer = (struct exit_answer){.result.code = 0};
-	if (link->exits.skipped_count > 0) /* stands if no other exit is left to try */
-		link->answer.result = (struct exchange_result){.text = "skipped because of SPF"};
+	link->answer = (struct exit_answer){
+	        .are_all_skipped = link->exits.count == 0 && link->exits.skipped_count > 0};
 	proceed(link);
 }
 

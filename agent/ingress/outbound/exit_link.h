@@ -14,11 +14,6 @@ enum { EXIT_CHUNK_MAX = 4096 }; /* maximum message bytes per write */
 
 struct exit_link;
 
-struct exit_answer {
-	struct exit exit;              /* the exit that replied or failed; zeroed if there are no exits */
-	struct exchange_result result; /* a 354 reply to DATA is reported as 250 */
-};
-
 /*
  * Called with the borrowed answer to exit_link_request(), or with NULL when exit_link_write() completes.
  * Always runs from the event loop, never synchronously. Must not call any exit_link_*() function.
