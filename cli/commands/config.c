@@ -248,13 +248,13 @@ static void report_change(
 	count += print_difference(STYLE_GOOD "+", new, old);
 	if (count == 0)
 		print("%s", _("Nothing to change.\n"));
-	if ((json_array_size(new) > 0 && config_warn_if_unused(cli, settings, setting)) || count == 0)
-		return;
-	/* The ingress must restart to update the port in its routing rule. */
-	if (strcmp(setting, "home") == 0)
+	/* The ingress must restart to update the port in its routing rule, even before it has a domain. */
+	else if (strcmp(setting, "home") == 0)
 		print("%s", _("To apply the change, run:\n"
 		              "  meshctl service restart ingress\n"));
-	else if (json_array_size(new) > 0 && strcmp(setting, "alert_command") == 0)
+	if ((json_array_size(new) > 0 && config_warn_if_unused(cli, settings, setting)) || count == 0)
+		return;
+	if (json_array_size(new) > 0 && strcmp(setting, "alert_command") == 0)
 		print("%s",
 		        _("meshd is sending a test alert through this command. If the command fails, the\n"
 		          "alert is mailed to alert_to instead. If nothing arrives, run:\n"

@@ -49,6 +49,12 @@ def test_settings_of_a_home_need_a_domain(server, line):
     assert "no effect" not in config(server, f"set {line}")
 
 
+def test_home_needs_a_restart_even_before_the_first_domain(server):
+    server.append("meshd.conf", RELAY)
+    assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")
+    assert "meshctl service restart ingress" in config(server, "set home localhost 26")
+
+
 @pytest.mark.parametrize(
     "settings, change, harmless, text",
     [
