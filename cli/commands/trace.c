@@ -209,6 +209,18 @@ static enum exit_status collect(const struct cli *cli, struct trace *trace)
 	return status;
 }
 
+/* Returns false on a relay without mailboxes, whose ingress runs but logs nothing. True if unsure. */
+static bool may_be_home(const struct cli *cli)
+{
+	struct config config;
+	struct config_error error;
+	bool is_home =
+	        config_load(cli->paths.etc, &config, &error) != RESULT_OK || config.settings.domain_count > 0;
+
+	config_fini(&config);
+	return is_home;
+}
+
 enum exit_status command_trace(struct cli *cli)
 {
 	struct trace trace = {.queues = NULL};
@@ -218,6 +230,7 @@ enum exit_status command_trace(struct cli *cli)
 	if (!search_read(cli, search))
 		return EXIT_USAGE;
 	enum exit_status status = list_queues(cli, &trace);
+	bool is_home = may_be_home(cli);
 
 	if (status == EXIT_OK && config_has_relay_queue(&cli->paths)) { /* before collect() gives up root */
 		relay_log = trace_relay_log(&cli->paths, search);
@@ -234,7 +247,8 @@ enum exit_status command_trace(struct cli *cli)
 		                search->kind == SEARCH_FRAGMENT ? search->text : search->address, "messages",
 		                trace.messages, "unanswered", trace.unanswered, "is_cut",
 		                search->is_truncated, "relay_log", relay_log, "log_start_time",
-		                trace.log_start_s > search->since ? json_integer(trace.log_start_s) : NULL));
+		                is_home && trace.log_start_s > search->since ? json_integer(trace.log_start_s)
+		                                                             : NULL));
 	json_decref(relay_log);
 	json_decref(trace.queues);
 	json_decref(trace.messages);

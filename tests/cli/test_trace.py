@@ -62,6 +62,8 @@ def test_merges_sources_chronologically(trace):
 
 
 def test_says_how_far_back_the_log_goes(server, trace):
+    assert "log_start_time" not in server.json("trace nobody")  # a mere relay has no use for that log
+    server.append("domains", "luz.example\n")
     assert server.json("trace nobody")["log_start_time"] == NOW - 30 * HOUR
     assert "message log begins at" in server.ok("trace", "marta", "--since", "2d")
     assert "message log begins at" not in server.ok("trace", "marta", "--since", "1d")
