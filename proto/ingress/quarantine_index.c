@@ -21,9 +21,7 @@ void quarantine_index_add(struct quarantine_index *index, const char id[QUARANTI
 
 	memcpy(item->id, id, sizeof item->id);
 	item->time_s = time_s;
-	item->bytes = (size + QUARANTINE_BLOCK_BYTES - 1) / QUARANTINE_BLOCK_BYTES * QUARANTINE_BLOCK_BYTES;
-	item->recipients = recipients;
-	index->bytes += item->bytes;
+	index->bytes += (size + QUARANTINE_BLOCK_BYTES - 1) / QUARANTINE_BLOCK_BYTES * QUARANTINE_BLOCK_BYTES;
 	index->recipients += recipients;
 }
 

@@ -22,15 +22,14 @@ enum {
 struct quarantine_item {
 	char id[QUARANTINE_ID_SIZE]; /* begins with the time, so ids sort by age */
 	int64_t time_s;              /* Unix time of arrival */
-	uint64_t bytes;              /* content size, rounded up to whole blocks */
-	unsigned recipients;
 };
 
 /* The quarantined messages. Zero-initialize before use. */
 struct quarantine_index {
 	struct quarantine_item *items; /* sorted by id */
 	unsigned count;
-	uint64_t bytes, recipients;
+	uint64_t bytes; /* with each message rounded up to whole blocks */
+	uint64_t recipients;
 };
 
 /* The file system that holds the quarantine. A total of 0 means that there is no known limit. */
