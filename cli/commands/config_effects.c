@@ -77,15 +77,6 @@ static bool sends_alerts(const struct settings *settings)
 	return settings_have_alert_destination(settings) || settings_alert_postmaster(settings);
 }
 
-static bool has_pool(const struct settings *settings, const char *zone)
-{
-	for (unsigned i = 0; i < settings->pool_count; i++) {
-		if (strcmp(settings->pools[i].text, zone) == 0)
-			return true;
-	}
-	return false;
-}
-
 static void print_losses_for_friends(const struct settings *old, const struct settings *new)
 {
 	if (config_accepts_outbound(old) && !config_accepts_outbound(new))
@@ -109,7 +100,7 @@ void config_print_losses(const struct config *old, const struct config *new)
 
 	print_losses_for_friends(before, after);
 	for (unsigned i = 0; i < before->pool_count && after->domain_count > 0; i++) {
-		if (!has_pool(after, before->pools[i].text))
+		if (!domain_names_contain(after->pools, after->pool_count, before->pools[i].text))
 			print(_("Mail may stop arriving if an MX record still points into %s.\n"
 			        "To see the records that you need now, run:\n"
 			        "  meshctl dns\n"),
