@@ -76,8 +76,7 @@ static void print_other_recipient_domains(FILE *out, const json_t *domains)
 	if (json_array_size(domains) > 0)
 		print_wrapped_with(out, 0,
 		        _("The recipients file also has addresses at domains that you have not added: %s. "
-		          "Check "
-		          "that none of these is a typo."),
+		          "Check that none of these is a typo."),
 		        list_names(domains, "domain").text);
 }
 
