@@ -170,6 +170,30 @@ static bool write_script(FILE *out, const char *name)
 	return true;
 }
 
+/* Writes lib.sh, with each file of lib.d/ in place of the line that loads it. */
+static bool write_library(FILE *out)
+{
+	struct path path = script_path("lib.sh");
+	char *text = file_read(path.text), *rest = text;
+	bool is_written = true;
+
+	if (text == NULL) {
+		fail_file(path.text);
+		return false;
+	}
+	while (is_written && rest != NULL) {
+		const char *line = strsep(&rest, "\n");
+		char name[SCRIPT_NAME_SIZE];
+
+		if (sscanf(line, ". \"$share/lib.d/%63[^\"]", name) == 1)
+			is_written = write_script(out, path_join("lib.d", name).text);
+		else
+			fprintf(out, "%s\n", line);
+	}
+	free(text);
+	return is_written;
+}
+
 enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part)
 {
@@ -179,7 +203,7 @@ enum exit_status script_write_setup(
 	fputs("#!/bin/sh\n", out);
 	define_variables(out, cli, config);
 	fputs("{\n", out);
-	if (!write_script(out, "lib.sh") || !write_script(out, part_script))
+	if (!write_library(out) || !write_script(out, part_script))
 		return EXIT_FAILED;
 	fputs("} </dev/null\n", out);
 	return EXIT_OK;

@@ -13,8 +13,8 @@
 #include "proto/jobs.h"
 
 /*
- * Writes the script for `meshctl setup PART`: the variables, lib.sh and setup/PART.sh. The code is
- * wrapped in braces, so a truncated script does not run at all.
+ * Writes the script for `meshctl setup PART`: the variables, lib.sh with lib.d/, and setup/PART.sh. The code
+ * is wrapped in braces, so a truncated script does not run at all.
  */
 enum exit_status script_write_setup(
         FILE *out, const struct cli *cli, const struct config *config, const char *part);

@@ -30,6 +30,14 @@ def test_setup_prints_a_script_with_the_settings(server):
     )
 
 
+def test_printed_script_shows_the_shared_functions(server):
+    server.stub_script("setup/publisher.sh", "")
+    script = server.ok("setup", "publisher", "--print")
+    files = list((server.share / "lib.d").iterdir())
+    assert files and [file.name for file in files if file.read_text(encoding="utf-8") not in script] == []
+    assert '"$share/lib.d/' not in script
+
+
 def test_truncated_script_does_nothing(server):
     server.stub_script("setup/publisher.sh", "echo first\necho second\n")
     script = server.ok("setup", "publisher", "--print")
