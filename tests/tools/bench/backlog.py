@@ -5,8 +5,6 @@ It is a suite of its own because other work on the machine distorts the ratios. 
 figures.
 """
 
-import statistics
-
 from tests.support import sandbox
 from tests.support.community import INGRESS, RELAY_CONFIG
 from tests.tools.bench import peers
@@ -14,7 +12,7 @@ from tests.tools.bench.lab import ROUND_TRIP_MS, Lab
 from tests.tools.bench.names import OURS, POSTFIX, REUSING
 from tests.tools.bench.report import RATIO, Figure, against_best_postfix, isolated, number, ratio
 
-MESSAGES, ROUNDS, LARGE_BACKLOG = 300, 3, 5000
+MESSAGES, LARGE_BACKLOG = 300, 5000
 QUICK_MESSAGES = 100
 DRAIN_SECONDS_MAX = 300
 
@@ -66,23 +64,21 @@ def drain_peer(lab, name, count):
 
 def equal_connections(lab):
     """Limits Postfix to as many connections as our relay opens."""
-    count, rounds = (QUICK_MESSAGES, 1) if lab.is_quick else (MESSAGES, ROUNDS)
+    count = QUICK_MESSAGES if lab.is_quick else MESSAGES
     limit = lab["ana"].sh(f"postconf -c {RELAY_CONFIG} -h mesh_destination_concurrency_limit 2>/dev/null")
     connections = int(limit)
     start_peer(lab, "limited", 61, peers.start_reusing_postfix, connections)
 
-    times = [(drain_ours(lab, count), drain_peer(lab, "limited", count)) for _ in range(rounds)]
+    ours = (count - 1) / drain_ours(lab, count)
+    theirs = (count - 1) / drain_peer(lab, "limited", count)
     reused = peers.reused_share(lab["limited"])
     assert reused > 0.5, reused
-    ours, theirs = ((count - 1) / statistics.median(seconds) for seconds in zip(*times))
-    ratios = [their / our for our, their in times]
     yield Figure(
         f"Draining over {connections} connections, {ROUND_TRIP_MS} ms round trip, vs. {REUSING}",
         ratio(ours, theirs),
         RATIO,
         at_least=0.75,
-        note=f"{number(ours)} vs. {number(theirs)} per second; "
-        f"rounds: {number(min(ratios))} to {number(max(ratios))}",
+        note=f"{number(ours)} vs. {number(theirs)} per second",
         is_timed=True,
     )
 

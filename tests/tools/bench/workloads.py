@@ -99,10 +99,10 @@ def deliver(route, size_bytes=MESSAGE_BYTES, recipients=1, messages=1):
     )
 
 
-def median_seconds(lab, routes, **workload):
+def median_seconds(lab, routes, rounds=ROUNDS, **workload):
     """The contenders take turns. A small message goes first, so that each has its connection open."""
     samples = {contender: [] for contender in routes}
-    for _ in range(1 if lab.is_quick else ROUNDS):
+    for _ in range(1 if lab.is_quick else rounds):
         for contender, route in routes.items():
             deliver(route)
             samples[contender].append(deliver(route, **workload))
@@ -120,7 +120,8 @@ def inbound_routes(lab):
 
 def large_messages(lab):
     for megabytes in MEGABYTES[:1] if lab.is_quick else MEGABYTES:
-        seconds = median_seconds(lab, inbound_routes(lab), size_bytes=megabytes * 10**6)
+        rounds = 1 if megabytes == max(MEGABYTES) else ROUNDS  # it is long, and limited by the link's rate
+        seconds = median_seconds(lab, inbound_routes(lab), rounds, size_bytes=megabytes * 10**6)
         yield against_best_postfix(f"A message of {megabytes} MB", seconds, f"{megabytes}_mb")
 
 
