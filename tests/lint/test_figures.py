@@ -34,6 +34,7 @@ def test_readmes_give_the_time_to_the_mailbox_and_its_costs():
         Figure("CPU", 1.24, RATIO, key="cpu_starttls_reuse", sides=sides),
         workload("50_mb", 5.05, 5, 6),
         workload("100_recipients", 5.25, 1, 0.5),
+        workload("outbound", 0.56, 0.5, 0.2),
         workload("backlog", 124, 100, 40),
         Figure("Home with tinc: memory", 14.4, "MiB"),
         Figure("Home with tinc: network traffic", 1200, "MB/day"),
@@ -77,7 +78,8 @@ def test_a_workload_is_compared_with_the_faster_postfix_and_published_even_if_we
 
 def test_times_from_a_busy_machine_are_not_published():
     figures = [
-        workload(key, 987, 5, 8)._replace(is_void=True) for key in ("50_mb", "100_recipients", "backlog")
+        workload(key, 987, 5, 8)._replace(is_void=True)
+        for key in ("50_mb", "100_recipients", "outbound", "backlog")
     ]
     texts = page.documents({"workloads": page.Result(figures, [], "")})
     assert "| 50_mb | not measured |" in texts[page.PAGE]

@@ -17,12 +17,12 @@ READMES = {
         "through Postfix with TLS reuse, but takes {cpu_starttls_reuse[value]} times the CPU time.",
         "The sender waits longer, because the verdict comes from your server: {accepted[ours]} ms, compared "
         "with {accepted[reusing]} ms when Postfix just queues the message.",
-        "Compared with the fastest Postfix setup, 50 MB take {workload_50_mb[value]} times as long, 100 "
-        "recipients {workload_100_recipients[value]} times (each costs a round trip), and a backlog of "
-        "5,000 messages {workload_backlog[value]} times.",
+        "Compared with the faster of two Postfix setups, 50 MB take {workload_50_mb[value]} times as long, "
+        "100 recipients {workload_100_recipients[value]} times (each costs a round trip), an outbound "
+        "message {workload_outbound[value]} times, and a backlog of 5,000 messages "
+        "{workload_backlog[value]} times.",
         "An idle home with tinc, including Postfix and systemd, uses {Home with tinc memory[value]} MiB of "
-        "memory and "
-        "{Home with tinc network traffic[value]} MB of traffic a day.",
+        "memory and {Home with tinc network traffic[value]} MB of traffic a day.",
     ),
     "README.es.md": (
         ".,",
@@ -33,9 +33,10 @@ READMES = {
         "de CPU.",
         "El remitente espera más, porque la respuesta viene de tu servidor: {accepted[ours]} ms, frente a "
         "{accepted[reusing]} ms cuando Postfix se limita a poner el mensaje en cola.",
-        "Frente a la configuración más rápida de Postfix, 50 MB tardan {workload_50_mb[value]} veces lo que "
-        "con ella; 100 destinatarios, {workload_100_recipients[value]} veces (cada uno cuesta una ida y "
-        "vuelta), y una cola de 5.000 mensajes, {workload_backlog[value]} veces.",
+        "Frente a la más rápida de dos configuraciones de Postfix, 50 MB tardan {workload_50_mb[value]} "
+        "veces lo que con ella; 100 destinatarios, {workload_100_recipients[value]} veces (cada uno cuesta "
+        "una ida y vuelta); un mensaje saliente, {workload_outbound[value]} veces, y una cola de 5.000 "
+        "mensajes, {workload_backlog[value]} veces.",
         "En reposo, un servidor de buzones con tinc, contando Postfix y systemd, usa "
         "{Home with tinc memory[value]} MiB de memoria y "
         "{Home with tinc network traffic[value]} MB de tráfico al día.",
