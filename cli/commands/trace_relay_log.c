@@ -13,6 +13,7 @@ enum { DAY_S = 86400, PROGRAM_SIZE = 64, LOG_LINE_SIZE = 4096 };
 struct log_reader {
 	struct search *search;
 	json_t *senders, *message_ids; /* by queue ID, since Postfix logs these on lines of their own */
+	json_t *early;                 /* by queue ID: live deliveries logged before their Message-ID */
 	json_t *entries;
 };
 
@@ -93,23 +94,56 @@ static void remove_earlier_deferral(json_t *entries, const struct log_line *line
 	}
 }
 
-static void add_if_match(struct log_reader *reader, const struct log_line *line)
+static json_t *entry_of(const struct log_line *line, const char *message_id)
+{
+	return json_pack("{s:I, s:s, s:s, s:o, s:o, s:s, s:o}", "time", (json_int_t)time_of(line->stamp),
+	        "state", line->state, "id", line->id, "sender", text_value(line->sender), "recipient",
+	        text_value(line->recipient), "message_id", message_id, "reply", text_value(line->reply));
+}
+
+static bool is_match(const struct log_reader *reader, const struct log_line *line)
 {
 	struct search *search = reader->search;
-	const char *message_id = field_text(reader->message_ids, line->id);
-	bool is_match = search_matches_address(search, line->sender) ||
-	                search_matches_address(search, line->recipient) ||
-	                search_matches_id(search, line->id) || search_matches_id(search, message_id);
-	time_t time_s = is_match ? time_of(line->stamp) : 0;
 
-	if (!is_match || time_s < search->since || is_test_message(line->recipient))
+	return search_matches_address(search, line->sender) ||
+	       search_matches_address(search, line->recipient) || search_matches_id(search, line->id) ||
+	       search_matches_id(search, field_text(reader->message_ids, line->id));
+}
+
+static void add_if_match(struct log_reader *reader, const struct log_line *line)
+{
+	if (!is_match(reader, line) || time_of(line->stamp) < reader->search->since ||
+	        is_test_message(line->recipient))
 		return;
 	remove_earlier_deferral(reader->entries, line);
-	search_append(search, reader->entries,
-	        json_pack("{s:I, s:s, s:s, s:o, s:o, s:s, s:o}", "time", (json_int_t)time_s, "state",
-	                line->state, "id", line->id, "sender", text_value(line->sender), "recipient",
-	                text_value(line->recipient), "message_id", message_id, "reply",
-	                text_value(line->reply)));
+	search_append(
+	        reader->search, reader->entries, entry_of(line, field_text(reader->message_ids, line->id)));
+}
+
+/* The milter writes to the log itself, so its line can overtake one that is still on its way to postlogd(8).
+ */
+static void keep_for_message_id(struct log_reader *reader, const struct log_line *line)
+{
+	if (json_object_get(reader->early, line->id) == NULL)
+		json_object_set_new(reader->early, line->id, json_array());
+	json_array_append_new(json_object_get(reader->early, line->id), entry_of(line, ""));
+}
+
+static void read_message_id(struct log_reader *reader, const char *id, const char *text)
+{
+	const json_t *early = json_object_get(reader->early, id);
+	json_t *message_id = text_value(text);
+
+	json_object_set_new(reader->message_ids, id, message_id);
+	for (size_t i = 0; i < json_array_size(early); i++) {
+		json_t *entry = json_array_get(early, i);
+
+		json_object_set(entry, "message_id", message_id);
+		if (search_matches_id(reader->search, json_string_value(message_id)) &&
+		        field_integer(entry, "time") >= reader->search->since)
+			search_append(reader->search, reader->entries, json_incref(entry));
+	}
+	json_object_del(reader->early, id);
 }
 
 /* Tests the last part of a name such as "meshd-relay/outbound/smtp". */
@@ -154,7 +188,10 @@ static void read_delivery(struct log_reader *reader, struct log_line *line, char
 	/* discard(8) also logs "sent". */
 	if (strcmp(state, "sent") == 0 && !is_logged_by(line, "smtp") && !is_logged_by(line, "milter"))
 		return;
-	if (words_contain(states, state))
+	if (is_logged_by(line, "milter") && json_object_get(reader->message_ids, line->id) == NULL &&
+	        !is_match(reader, line))
+		keep_for_message_id(reader, line);
+	else if (words_contain(states, state))
 		add_if_match(reader, line);
 }
 
@@ -233,7 +270,7 @@ static void read_line(struct log_reader *reader, char *text)
 	           after(event, ", status=force-expired") != NULL) {
 		mark_expired(reader, line.id);
 	} else if ((value = take_address(&event, "message-id=<", false)) != NULL) {
-		json_object_set_new(reader->message_ids, line.id, text_value(value));
+		read_message_id(reader, line.id, value);
 	} else if (after(event, "reject: ") != NULL || after(event, "milter-reject: ") != NULL) {
 		read_rejection(reader, &line, event);
 	} else if (strcmp(event, "removed") == 0) {
@@ -244,13 +281,14 @@ static void read_line(struct log_reader *reader, char *text)
 
 json_t *trace_relay_log_text(char *log, struct search *search)
 {
-	struct log_reader reader = {search, json_object(), json_object(), json_array()};
+	struct log_reader reader = {search, json_object(), json_object(), json_object(), json_array()};
 	char *rest;
 
 	for (char *line = strtok_r(log, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
 		read_line(&reader, line);
 	json_decref(reader.senders);
 	json_decref(reader.message_ids);
+	json_decref(reader.early);
 	return reader.entries;
 }
 

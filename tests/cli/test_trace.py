@@ -271,6 +271,9 @@ qmgr[1]: E5: from=<odd@far.example(>, to=<b>, status=sent (250 Ok))>, size=9, nr
 smtp[1]: E5: to=<a@b.example>, orig_to=<a@b.example(>, status=sent (250 Ok))>, status=deferred (no route)
 discard[1]: E5: to=<double-bounce@vps>, relay=none, status=sent (vps)
 pipe[1]: F6: to=<odd@far.example>, relay=mesh-dsn, status=sent (delivered via mesh-dsn service)
+milter[1]: G7: from=<g@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Early)
+milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, relay=a[b]:1, status=sent (250 Early too)
+cleanup[1]: G7: message-id=<late@far.example>
 """
 
 
@@ -298,7 +301,9 @@ def test_a_relay_searches_its_log(server, trace, tmp_path):
     assert logged("ines") == [("not_accepted", "450 <; from=<tia@> proto=@c>")]
     assert logged("mesh-probe") == [("sent", "250 Real")]
     assert logged("odd") == [("deferred", "no route")]
-    assert logged("--since", "30m") == []
+    for text in ("<late@far.example>", "G7", "g@far.example"):
+        assert logged(text) == [("sent", "250 Early"), ("sent", "250 Early too")]
+    assert logged("--since", "30m") == logged("--since", "30m", "<late@far.example>") == []
     assert "at most two days" in server.ok("trace", "nobody", PATH=path)
     assert f"{local_time(1)}  <eva@luz.example> -> <nico@far.example>" in server.ok("trace", "A1", PATH=path)
     (tmp_path / "log").unlink()
