@@ -1,7 +1,7 @@
 # File handling shared by all programs: configuration, keys and the state DB.
 libuv = dependency('libuv')
 lmdb = cc.find_library('lmdb')
-unistring = cc.find_library('unistring')
+unistring = cc.find_library('unistring', static: get_option('static_unistring'))
 store_lib = static_library('store',
   'codec/job_codec.c',
   'codec/json_file.c',
