@@ -120,10 +120,11 @@ static void add_if_match(struct log_reader *reader, const struct log_line *line)
 	        reader->search, reader->entries, entry_of(line, field_text(reader->message_ids, line->id)));
 }
 
-/* The milter writes to the log itself, so its line can overtake one that is still on its way to postlogd(8).
- */
+/* The milter writes to the log itself, so its line can overtake one that is on its way to postlogd(8). */
 static void keep_for_message_id(struct log_reader *reader, const struct log_line *line)
 {
+	if (is_test_message(line->recipient))
+		return;
 	if (json_object_get(reader->early, line->id) == NULL)
 		json_object_set_new(reader->early, line->id, json_array());
 	json_array_append_new(json_object_get(reader->early, line->id), entry_of(line, ""));
@@ -185,13 +186,15 @@ static void read_delivery(struct log_reader *reader, struct log_line *line, char
 	*reply = '\0';
 	line->state = state;
 	line->reply = reply + strlen(" (");
+	if (!words_contain(states, state))
+		return;
 	/* discard(8) also logs "sent". */
 	if (strcmp(state, "sent") == 0 && !is_logged_by(line, "smtp") && !is_logged_by(line, "milter"))
 		return;
 	if (is_logged_by(line, "milter") && json_object_get(reader->message_ids, line->id) == NULL &&
 	        !is_match(reader, line))
 		keep_for_message_id(reader, line);
-	else if (words_contain(states, state))
+	else
 		add_if_match(reader, line);
 }
 

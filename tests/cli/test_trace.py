@@ -273,6 +273,8 @@ discard[1]: E5: to=<double-bounce@vps>, relay=none, status=sent (vps)
 pipe[1]: F6: to=<odd@far.example>, relay=mesh-dsn, status=sent (delivered via mesh-dsn service)
 milter[1]: G7: from=<g@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Early)
 milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, relay=a[b]:1, status=sent (250 Early too)
+milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, relay=a[b]:1, status=forged (250 No such state)
+milter[1]: G7: from=<g@far.example>, to=<mesh-probe@luz.example>, relay=a[b]:1, status=sent (250 A test)
 cleanup[1]: G7: message-id=<late@far.example>
 """
 
