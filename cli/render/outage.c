@@ -60,7 +60,9 @@ struct outage_sentence backlog_sentence(const json_t *view)
 struct outage_sentence rescue_sentence(const json_t *view)
 {
 	const json_t *domains = json_object_get(view, "domains");
-	bool is_useful = field_integer(field_object(view, "waiting"), "messages") > 0;
+	/* A relay's count lags behind its deliveries, so it may outlast the outage. */
+	bool is_useful = field_integer(field_object(view, "waiting"), "messages") > 0 &&
+	                 !field_equals(view, "state", "mail_arrives");
 	struct outage_sentence sentence = {""};
 
 	for (size_t i = 0; i < json_array_size(domains); i++) {

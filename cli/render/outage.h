@@ -21,7 +21,7 @@ struct outage_sentence waiting_sentence(const json_t *view);
 /* Returns a sentence such as "ana delivered 12 queued messages, most recently 3h ago." */
 struct outage_sentence backlog_sentence(const json_t *view);
 
-/* Returns a suggestion to run `meshctl rescue` if mail is queued or the mail server is down. */
+/* Suggests `meshctl rescue` if the mail server is down, or if mail is queued and no longer arriving. */
 struct outage_sentence rescue_sentence(const json_t *view);
 
 /* Prints a blank line, then whichever of the waiting, rescue and backlog sentences apply. */

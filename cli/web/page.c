@@ -86,7 +86,7 @@ static void write_outage(FILE *out, const json_t *status)
 	const struct outage_sentence waiting = waiting_sentence(status), kept = backlog_sentence(status);
 	const struct outage_sentence rescue = rescue_sentence(status);
 
-	if (rescue.text[0] != '\0' || kept.text[0] != '\0')
+	if (waiting.text[0] != '\0' || rescue.text[0] != '\0' || kept.text[0] != '\0')
 		html(out, "<section id='outage'><p>%s</p><p>%s</p><p>%s</p></section>\n", waiting.text,
 		        rescue.text, kept.text);
 }

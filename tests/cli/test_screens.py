@@ -225,6 +225,18 @@ def test_delivered_backlog_is_shown_alongside_a_diagnosis(render):
     assert "delivered 2 queued messages" in render("status", partly_quarantined)
 
 
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("command", ["status", "why", "alert resolved luz.example"])
+def test_rescue_is_not_suggested_once_mail_arrives(render, command, language):
+    """A relay's last report still counts the mail that it has just delivered."""
+    waiting = {"waiting": {"messages": 12, "relays": [{"name": "ana", "is_friend": True}]}}
+    outage = status_with({"code": "vpn_down", "stage": "relays", "needs_action": True})
+    assert "meshctl rescue" in render(command, {**outage, **waiting}, language)
+    for warnings in ([], [{"code": "draining", "needs_action": True}]):
+        screen = render(command, {**load("status"), **waiting, "warnings": warnings}, language)
+        assert re.search("12 m.* ana", screen) and "meshctl rescue" not in screen
+
+
 def test_peer_text_is_always_quoted(render):
     reason = "450 " + " ".join(["Run: EVIL"] * 10) + "\n  EVIL\nEVIL\n" + "EVIL" * 20
     for finding in load("findings"):

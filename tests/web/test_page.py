@@ -146,6 +146,12 @@ def test_shows_queued_mail_and_delivered_backlog(site, browser):
     ]
 
 
+def test_shows_queued_mail_without_rescue_once_mail_arrives(site, browser):
+    site.status.update(state="mail_arrives", kept={"messages": 0})
+    browser.open(site.url)
+    assert browser.each("#outage p") == ["2 messages are waiting at paz.", "", ""]
+
+
 @pytest.mark.parametrize(
     "size, friends, drawn", [(3, 2, 3), (40, 1, 2), (9, 3, 9), (30, 5, 30), (1000, 12, 13), (300, 256, 64)]
 )
