@@ -160,6 +160,12 @@ def test_leaves_out_near_misses(search, text):
     assert "No matching message" in search([{**record(1, 1, "delivered"), **HEADERS}], text)
 
 
+def test_suggests_the_recipient_only_after_a_search_for_text(search):
+    assert "try the recipient" in search([], "tia", "--since", "1h")
+    screen = search([], "--since", "1h")
+    assert "No matching message" in screen and "try the recipient" not in screen
+
+
 def test_since_alone_lists_everything_from_the_start_of_yesterday(search):
     today = time.localtime()
     midnight = int(time.mktime((*today[:2], today.tm_mday - 1, 0, 0, 0, 0, 0, -1)))
