@@ -56,6 +56,7 @@ void mail_finish(struct world *world, struct mail *mail, const struct node *node
 	mail_record(world, mail, node, outcome_text(outcome));
 	mail->outcome = outcome;
 	mail->ended_ms = world->now_ms;
+	mail->ended_unclaimed = !mail->domain->is_claimed[mail->domain->home->index];
 	mail->timer++;
 	last->pending_slot = mail->pending_slot;
 	log->pending[last->pending_slot] = last;

@@ -73,6 +73,7 @@ struct mail {
 	bool was_routable; /* setup was complete and relays were known when it was sent */
 	int64_t written_ms, ended_ms;
 	enum outcome outcome;
+	bool ended_unclaimed; /* at `ended_ms`, its home did not claim the domain */
 
 	struct node *holder;           /* the relay that has it queued; NULL: still at the sender */
 	int64_t accepted_ms;           /* by `holder` */

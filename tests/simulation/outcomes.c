@@ -152,7 +152,11 @@ static void check_delay(struct world *world, const struct mail *mail)
 
 /* --- One seed --- */
 
-/* Checks that Byzantine relays took no more of a domain's mail than their share of its addresses. */
+/*
+ * Checks that Byzantine relays took no more of a domain's mail than their share of its addresses. While the
+ * owner does not claim the domain, honest relays must defer its mail, so senders retry until they reach a
+ * Byzantine one. Mail that ends during that time is not counted.
+ */
 static void check_byzantine_share(struct world *world, const struct domain *domain)
 {
 	double share = checker_byzantine_share(world, domain);
@@ -163,7 +167,7 @@ static void check_byzantine_share(struct world *world, const struct domain *doma
 	for (unsigned i = 0; i < world->mail->count; i++) {
 		const struct mail *mail = world->mail->all[i];
 
-		if (mail->domain != domain || mail->outcome == OUTCOME_AT_PROVIDER)
+		if (mail->domain != domain || mail->outcome == OUTCOME_AT_PROVIDER || mail->ended_unclaimed)
 			continue;
 		count++;
 		taken += mail->outcome == OUTCOME_BYZANTINE_DISCARD ||
