@@ -76,7 +76,7 @@ def serving(handle, address=OTHER, connections=1, port=25):
         listener.shutdown(socket.SHUT_RD)  # a pending accept() would keep the port
 
 
-def scripted(changes, received=None):
+def scripted(changes, received=None, commands=None):
     """Returns a handler that replies by longest prefix match in REPLIES, overridden by `changes`."""
     replies = {**REPLIES, **changes}
 
@@ -84,6 +84,8 @@ def scripted(changes, received=None):
         connection.sendall(f"{replies['greeting']}\r\n".encode())
         stream = connection.makefile("rb")
         while command := stream.readline().decode("latin-1"):
+            if commands is not None:
+                commands.append(command.strip())
             prefix = max((prefix for prefix in replies if command.startswith(prefix)), key=len)
             connection.sendall(f"{replies[prefix]}\r\n".encode())
             if prefix == "STARTTLS" and replies[prefix].startswith("220"):
@@ -188,9 +190,9 @@ def relay_request(pin):
 
 @pytest.fixture
 def send_canary(job, pin):
-    def send(replies, received=None, is_queued=False, pin=pin):
+    def send(replies, received=None, is_queued=False, pin=pin, commands=None):
         request = {"address": OTHER, "host": "aoqqpp7tzyil4hlq.pool.test", "pins": [pin]}
-        with serving(scripted(replies, received)):
+        with serving(scripted(replies, received, commands)):
             return summary(job("canary", **request, is_queued=is_queued, domain="ana.test", token=TOKEN))
 
     return send
@@ -216,6 +218,14 @@ def test_canary_is_a_well_formed_message(send_canary):
     message = email.message_from_bytes(received[0], policy=email.policy.strict)
     assert message["Date"].datetime and message["Message-ID"] and "mesh-canary@ana.test" in message["To"]
     assert f"mesh-canary {TOKEN}" in message.get_content().splitlines()
+
+
+@pytest.mark.parametrize("replies", [{}, {"RCPT": "451 4.4.2 Later"}], ids=["accepted", "deferred"])
+def test_canary_ends_with_quit(send_canary, replies):
+    """Otherwise the relay would log a lost connection for each test message."""
+    commands = []
+    send_canary(replies, [], commands=commands)
+    assert commands[-1] == "QUIT"
 
 
 def test_queued_canary_uses_queue_recipient(send_canary):

@@ -88,6 +88,12 @@ def test_init_requires_root(blank):
 
 
 @needs_root
+def test_restore_requires_root(blank):
+    missing, blank.prefix = blank.prefix / "missing.tar", ""
+    assert "only root can write to /etc" in blank.fails("restore", missing, uid=NOBODY)
+
+
+@needs_root
 @pytest.mark.parametrize("command", ["domain add luz.example", "key", "drain", "backup x"])
 def test_requires_root(server, command):
     server.append("meshd.conf", "public_address 203.0.113.21\nrelay yes\nhome localhost 26\n")

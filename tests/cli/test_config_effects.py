@@ -49,6 +49,13 @@ def test_settings_of_a_home_need_a_domain(server, line):
     assert "no effect" not in config(server, f"set {line}")
 
 
+def test_next_step_follows_only_a_change_that_has_an_effect(server):
+    assert "meshctl dns" not in config(server, "set dns_command /bin/x")
+    server.append("domains", "luz.example\n")
+    assert "meshctl dns" in config(server, "set dns_command /bin/y")
+    assert config(server, "set dns_command /bin/y") == "Nothing to change."
+
+
 def test_home_needs_a_restart_even_before_the_first_domain(server):
     server.append("meshd.conf", RELAY)
     assert "meshctl config set home localhost 26" in server.refuses("domain", "add", "luz.example")

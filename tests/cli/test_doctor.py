@@ -35,7 +35,8 @@ def codes(result):
 
 def test_check_without_output_passes(server, doctor):
     assert doctor("needs=sh; run_check() { :; }") == (OK, [])
-    assert "found no problems" in server.ok("doctor")
+    screen = server.ok("doctor")
+    assert "found no problems" in screen and screen.count("meshctl status") == 1
 
 
 def test_explains_a_warning_status_without_a_problem_to_fix(server, daemon, doctor):

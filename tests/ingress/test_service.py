@@ -41,6 +41,20 @@ def test_command_line_options(home):
     assert run("--net", "other")[0] == 1
 
 
+def test_server_port_never_comes_from_the_files_of_the_ingress(home):
+    """Root builds its routing rule from this port, so it falls back only on its own copy."""
+
+    def server_port():
+        return sandbox.run(home.program, "--net", "test", "--server-port").stdout.split()[-1]
+
+    port = server_port()
+    copy = rig.STATE / "last-valid/meshd.conf"
+    settings = [line for line in copy.read_text().splitlines() if not line.startswith("home ")]
+    copy.write_text("\n".join([*settings, "home localhost 2626\n"]))
+    (rig.ETC / "meshd.conf").write_text("nonsense\n")
+    assert server_port() == port != "2626"
+
+
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_stops_on_signal_and_restores_counters(log, home, server, number):
     relay = home.connect()

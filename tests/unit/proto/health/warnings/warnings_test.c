@@ -63,6 +63,30 @@ static void a_working_mesh_has_no_warning(void **state)
 	assert_int_equal(cluster_view(PAZ).health.state, HEALTH_UNCONFIGURED);
 }
 
+static void draining_relay_is_not_reported_as_leaving(void **state)
+{
+	(void)state;
+	cluster.nodes[EVA].settings.drain = true;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_RELAYING);
+}
+
+static void former_relay_is_not_reported_as_relaying(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+
+	(void)state;
+	eva->queued.count = 3;
+	cluster_run(120);
+	eva->settings.has_relay_queue = true;
+	eva->settings.relay = false;
+	cluster_configure(EVA);
+	cluster_run(60);
+	assert_int_equal(cluster_view(EVA).health.state, HEALTH_UNCONFIGURED);
+	assert_int_equal(cluster_view(EVA).health.step, SETUP_NONE); /* it still has mail to deliver */
+}
+
 static void logs_warning_when_raised_and_cleared(void **state)
 {
 	struct node *eva = &cluster.nodes[EVA];
@@ -858,6 +882,8 @@ UNIT_MAIN(CLUSTER_TEST(a_working_mesh_has_no_warning),
         CLUSTER_TEST(a_home_that_removed_its_last_domain_is_not_unreachable),
         CLUSTER_TEST(mail_for_a_blocked_member_is_reported_as_held), CLUSTER_TEST(reports_friend_that_left),
         CLUSTER_TEST(ignores_removed_friend_until_new_request),
+        CLUSTER_TEST(draining_relay_is_not_reported_as_leaving),
+        CLUSTER_TEST(former_relay_is_not_reported_as_relaying),
         CLUSTER_TEST(friend_request_keeps_headline_and_clears_with_sender),
         CLUSTER_TEST(reports_vpn_address_mismatch_with_friends_file),
         CLUSTER_TEST(reports_single_path_to_publishers), CLUSTER_TEST(reports_silent_publisher),
