@@ -225,7 +225,7 @@ def test_canary_ends_with_quit(send_canary, replies):
     """Otherwise the relay would log a lost connection for each test message."""
     commands = []
     send_canary(replies, [], commands=commands)
-    assert commands[-1] == "QUIT"
+    sandbox.wait_until("the relay gets QUIT", lambda: commands[-1] == "QUIT", interval=0.02)
 
 
 def test_queued_canary_uses_queue_recipient(send_canary):
