@@ -67,6 +67,12 @@ struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *o
 	return stream;
 }
 
+void stream_set_owner(struct stream *stream, stream_fn *callback, void *owner)
+{
+	stream->callback = callback;
+	stream->owner = owner;
+}
+
 static void on_closed(uv_handle_t *handle)
 {
 	struct stream *stream = handle->data;

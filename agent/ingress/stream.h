@@ -24,6 +24,9 @@ typedef void stream_fn(void *owner, bool has_timed_out);
 /* Returns a new stream that owns `fd`, which must be non-blocking. */
 struct stream *stream_open(uv_loop_t *loop, int fd, stream_fn *callback, void *owner);
 
+/* Replaces the callback and its argument. */
+void stream_set_owner(struct stream *stream, stream_fn *callback, void *owner);
+
 /* Closes the socket immediately, with no further callbacks. NULL is allowed. */
 void stream_close(struct stream *stream);
 

@@ -226,6 +226,14 @@ enum exchange_action exchange_continue(struct exchange *exchange, const struct e
 	return send_next(exchange);
 }
 
+enum exchange_action exchange_restart(struct exchange *exchange, const struct exchange_plan *plan)
+{
+	exchange->plan = *plan;
+	exchange->result = (struct exchange_result){.size_limit = exchange->result.size_limit};
+	exchange->recipient_count = 0;
+	return send_mail(exchange);
+}
+
 enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)
 {
 	for (size_t i = 0; i < input.length; i++) {

@@ -111,7 +111,7 @@ def send(client=None, sender="luz@luz.test", message=MESSAGE):
 
 
 def envelopes(exit):
-    return [[line for line in seen.commands if line[:4] in ("MAIL", "RCPT")] for seen in exit.deliveries]
+    return [line for seen in exit.deliveries for line in seen.commands if line[:4] in ("MAIL", "RCPT")]
 
 
 # --- The port ---
@@ -193,7 +193,9 @@ def test_message_streams_through_unchanged_and_is_logged(home, ana):
     client = log_in()
     assert not client.sendmail("luz@luz.test", ["a@out.test", "b@out.test"], message, ["BODY=8BITMIME"])
     assert envelopes(ana) == [
-        ["MAIL FROM:<luz@luz.test> BODY=8BITMIME", "RCPT TO:<a@out.test>", "RCPT TO:<b@out.test>"]
+        "MAIL FROM:<luz@luz.test> BODY=8BITMIME",
+        "RCPT TO:<a@out.test>",
+        "RCPT TO:<b@out.test>",
     ]
     (seen,) = ana.deliveries
     assert seen.messages == [message.replace(b"\n.", b"\n..")]
@@ -218,7 +220,7 @@ def test_message_streams_through_unchanged_and_is_logged(home, ana):
 def test_rewrites_external_sender_to_postmaster_and_keeps_null_sender(home, ana):
     client = log_in()
     assert [send(client, sender)[0] for sender in ("eve@else.test", "")] == [250, 250]
-    assert [mail for mail, _ in envelopes(ana)] == ["MAIL FROM:<postmaster@luz.test>", "MAIL FROM:<>"]
+    assert envelopes(ana)[::2] == ["MAIL FROM:<postmaster@luz.test>", "MAIL FROM:<>"]
     assert logged("sender", "cause") == [("eve@else.test", "rewritten"), ("", "")]
     assert len(set(logged("id"))) == 2
 
@@ -296,6 +298,79 @@ def test_server_that_dies_in_mid_message_sends_nothing(home, ana):
     client.close()
     assert send()[0] == 250
     assert [seen.messages for seen in ana.deliveries] == [[MESSAGE]]
+
+
+# --- Cached connections ---
+
+
+def send_until_connection_is_reused(client, exit):
+    """Returns the dialogue. A busy host may need several tries, since an idle connection soon expires."""
+    sandbox.wait_until(
+        "a connection carries a second message",
+        lambda: send(client)[0] == 250 and len(exit.deliveries[-1].messages) > 1,
+        interval=0,
+    )
+    return exit.deliveries[-1]
+
+
+def count_messages(exit):
+    return sum(len(seen.messages) for seen in exit.deliveries)
+
+
+def test_next_message_reuses_the_connection_until_it_expires(home, ana):
+    """SPEC 9.11"""
+    seen = send_until_connection_is_reused(log_in(), ana)
+    sandbox.wait_until("the ingress has sent QUIT", lambda: seen.commands[-1] == "QUIT", interval=0.02)
+    transaction = ["MAIL FROM:<luz@luz.test>", "RCPT TO:<bob@out.test>", "DATA"]
+    assert seen.commands == [
+        "EHLO ingress.invalid",
+        "STARTTLS",
+        "EHLO ingress.invalid",
+        *2 * transaction,
+        "QUIT",
+    ]
+    assert seen.messages == [MESSAGE, MESSAGE]
+
+
+@pytest.mark.parametrize(
+    ("command", "reply"),
+    [("MAIL", rig.HANG_UP), ("MAIL", "421 Closing"), ("RCPT", "450 Stale key"), ("RCPT", "501 Bad")],
+    ids=["hang-up", "closing", "deferral", "rejection"],
+)
+def test_failure_of_a_cached_connection_is_not_the_exits_answer(home, ana, command, reply):
+    """SPEC 9.11"""
+    failed = []
+
+    def fail_if_reused():
+        if not ana.dialogues[-1].messages:
+            return "250 Ok"
+        failed.append(ana.dialogues[-1])
+        return reply
+
+    ana.replies[command] = fail_if_reused
+    client, codes = log_in(), []
+    while not failed:
+        codes.append(send(client)[0])
+    assert set(codes) == {250} and count_messages(ana) == len(codes)
+    assert set(logged("outcome")) == {("sent",)}
+
+
+def test_message_lost_on_a_cached_connection_is_deferred_and_not_repeated(home, ana):
+    """SPEC 9.11"""
+    ana.replies["."] = lambda: rig.HANG_UP if len(ana.dialogues[-1].messages) > 1 else "250 Queued"
+    client, codes = log_in(), []
+    while 451 not in codes:
+        codes.append(send(client)[0])
+    assert count_messages(ana) == len(codes)
+
+
+def test_cached_connection_is_not_used_after_the_exit_has_changed_its_key(home, ana):
+    send_until_connection_is_reused(log_in(), ana)
+    count = count_messages(ana)
+    roster = json.loads((rig.VAR / "ingress-relays.json").read_text())
+    roster["exits"][0]["pin"] = home.rosa.pin
+    sandbox.replace(rig.VAR / "ingress-relays.json", json.dumps(roster))
+    assert send()[0] == 451 and count_messages(ana) == count
 
 
 # --- Several exits ---

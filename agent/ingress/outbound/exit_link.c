@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "agent/ingress/outbound/exit_cache.h"
 #include "agent/ingress/stream.h"
 #include "agent/ingress/upstream/transparent.h"
 #include "agent/net/sockaddr.h"
@@ -46,6 +47,7 @@ struct exit_link {
 	bool is_lost;              /* no usable exit: fail the rest of the transaction with `answer` */
 
 	struct stream *stream;
+	bool is_cached; /* `stream` has carried an earlier message */
 	enum phase phase;
 	struct exchange exchange;
 	bool is_line_start;
@@ -54,6 +56,7 @@ struct exit_link {
 };
 
 static void on_stream(void *owner, bool has_timed_out);
+static bool perform_action(struct exit_link *link, enum exchange_action action);
 
 /* --- Results --- */
 
@@ -88,12 +91,22 @@ static void record_result(struct exit_link *link)
 	const struct exchange_result *result = &link->exchange.result;
 	bool is_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
 
+	if (link->is_cached && !link->has_exit && !is_accepted) {
+		/* The exit may have restarted or reloaded, so only a new connection gives its answer. */
+		disconnect(link);
+		link->tried--;
+		return;
+	}
 	exits_record_reply(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
 	link->has_exit |= is_accepted;
 	if (link->has_exit || link->tried == 1 || exit_reply_takes_precedence(result, &link->answer.result))
 		link->answer = (struct exit_answer){.exit = *current_exit(link), .result = *result};
 	if (link->has_exit && exchange_can_continue(&link->exchange))
 		return;
+	if (exit_has_taken_message(result)) {
+		exit_cache_put(link->ingress, current_exit(link), link->stream, &link->exchange);
+		link->stream = NULL;
+	}
 	disconnect(link);
 	link->is_lost = link->has_exit;
 }
@@ -118,16 +131,16 @@ static void restart_timeout(struct exit_link *link)
 		timeout_ms = FINAL_DOT_TIMEOUT_MS;
 	else if (link->has_exit)
 		timeout_ms = TRANSFER_TIMEOUT_MS;
-	else if (step == STEP_RCPT || link->tried == link->exits.count)
+	else if (step == STEP_RCPT || (link->tried == link->exits.count && !link->is_cached))
 		timeout_ms = LONG_STEP_TIMEOUT_MS;
 	stream_set_timeout(link->stream, timeout_ms);
 }
 
-/* Starts connecting to the next exit. Returns false on immediate failure. */
-static bool connect_next(struct exit_link *link)
+/* Starts connecting to the current exit. Returns false on immediate failure. */
+static bool open_connection(struct exit_link *link)
 {
 	const struct address *own = &link->ingress->settings->vpn.address;
-	const struct address *address = &link->exits.list[link->tried++].address;
+	const struct address *address = &current_exit(link)->address;
 	const struct address any = {.length = 0};
 	int fd;
 
@@ -142,6 +155,22 @@ static bool connect_next(struct exit_link *link)
 	restart_timeout(link);
 	stream_wait_writable(link->stream);
 	return true;
+}
+
+/* Starts the transaction at the next exit, or repeats it where a cached connection has just failed. */
+static bool connect_next(struct exit_link *link)
+{
+	bool has_cached_failed = link->is_cached;
+
+	link->tried++;
+	if (!has_cached_failed)
+		link->stream = exit_cache_take(link->ingress, current_exit(link), &link->exchange);
+	link->is_cached = link->stream != NULL;
+	if (!link->is_cached)
+		return open_connection(link);
+	stream_set_owner(link->stream, on_stream, link);
+	stream_wait_writable(link->stream);
+	return perform_action(link, exchange_restart(&link->exchange, &link->plan));
 }
 
 /* Tries the next exit if needed; otherwise reports the answer. */

@@ -81,6 +81,12 @@ static void one_connection_serves_all_recipients_and_the_message(void **state)
 	assert_int_equal(reply("354 Go on\r\n"), ACTION_SEND_MESSAGE);
 	expect_result("250 Queued\r\n", 250);
 	assert_false(exchange_can_continue(&exchange));
+
+	assert_int_equal(exchange_restart(&exchange, &first_recipient), ACTION_SEND_COMMAND);
+	assert_string_equal(exchange.line, "MAIL FROM:<x@out.test> SIZE=12 BODY=8BITMIME\r\n");
+	assert_int_equal(exchange.result.code, 0);
+	assert_int_equal(exchange.recipient_count, 0);
+	expect_command("250 Ok\r\n", "RCPT TO:<luz@luz.test>\r\n");
 }
 
 static void sends_message_only_after_354(void **state)
