@@ -40,6 +40,7 @@ const char *const finding_variant_names[FINDING_VARIANTS] = {
         [VARIANT_SPF_TERM] = "spf_term",
         [VARIANT_SPF_UNREAD] = "spf_unread",
         [VARIANT_STALE] = "stale",
+        [VARIANT_MISSING] = "missing",
         [VARIANT_REPORTED] = "reported",
         [VARIANT_NO_FRIEND] = "no_friend",
         [VARIANT_NO_OFFER] = "no_offer",
@@ -159,8 +160,7 @@ static bool has_own_evidence(const struct finding *warning, enum finding_code ca
 /* Returns true if the relays in a static MX fail, and `warning` names one that could be added to it. */
 static bool offers_another_relay(const struct finding *warning, const struct finding *diagnosis)
 {
-	return diagnosis->found_in == STAGE_REACHABILITY && warning->code == FINDING_MX_ADDRESSES_WRONG &&
-	       warning->detail != NULL && strcmp(warning->detail, "missing") == 0;
+	return diagnosis->found_in == STAGE_REACHABILITY && warning->variant == VARIANT_MISSING;
 }
 
 bool finding_explains(const struct finding *cause, bool is_diagnosis, const struct finding *warning)

@@ -343,7 +343,7 @@ static struct finding find_mismatch(const struct comparison *comparison, const s
 			        finding_make(FINDING_TLSA_MISMATCH, relay->relay->key, NULL), "relay");
 		else if (is_manual && is_missing &&
 		         !static_mx_awaits_pin(comparison->ctx, entry, host, relay))
-			finding = wrong_addresses("missing", relay);
+			finding = finding_with_variant(wrong_addresses(NULL, relay), VARIANT_MISSING);
 		else
 			continue;
 		finding.address = *address;
