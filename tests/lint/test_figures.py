@@ -31,10 +31,10 @@ def test_readmes_give_the_time_to_the_mailbox_and_its_costs():
     figures = [
         Figure("Time", 87.5, "ms", key="delivered", sides=sides),
         Figure("Wait", 120, "ms", key="accepted", sides=waits),
-        Figure("CPU", 1.24, RATIO, key="cpu_starttls_reuse", sides=sides),
+        Figure("CPU", 1.24, RATIO, key="cpu_starttls_postfix", sides={**sides, OURS: 6.26, REUSING: 4.4}),
         workload("50_mb", 5.05, 5, 6),
         workload("100_recipients", 5.25, 1, 0.5),
-        workload("outbound", 0.56, 0.5, 0.2),
+        workload("outbound_messages", 0.56, 0.5, 0.2),
         workload("backlog", 124, 100, 40),
         Figure("Home with tinc: memory", 14.4, "MiB"),
         Figure("Home with tinc: network traffic", 1200, "MB/day"),
@@ -44,7 +44,9 @@ def test_readmes_give_the_time_to_the_mailbox_and_its_costs():
     for value in (
         "87.5 ms",
         "148 ms",
-        "1.24 ",
+        "6.26 ms",
+        " 4.4",
+        "2.8 ",
         "120 ms",
         "7.06 ms",
         "1.01 ",
@@ -79,7 +81,7 @@ def test_a_workload_is_compared_with_the_faster_postfix_and_published_even_if_we
 def test_times_from_a_busy_machine_are_not_published():
     figures = [
         workload(key, 987, 5, 8)._replace(is_void=True)
-        for key in ("50_mb", "100_recipients", "outbound", "backlog")
+        for key in ("50_mb", "100_recipients", "outbound_messages", "backlog")
     ]
     texts = page.documents({"workloads": page.Result(figures, [], "")})
     assert "| 50_mb | not measured |" in texts[page.PAGE]
@@ -121,6 +123,11 @@ def test_the_page_lists_each_miss_once():
         "- `flood` did not finish",
     ]
     assert block(text, "idle").splitlines()[2:] == ["| lines | 60 a day | at most 60 |  |"]
+
+
+def test_rounding_does_not_hide_a_miss():
+    assert Figure("wait", 1.00138, RATIO, at_most=1).measured == "1.0014×"
+    assert Figure("wait", 0.99987, RATIO, at_most=1).measured == "1×"
 
 
 def test_only_errors_and_clear_regressions_fail_the_benchmark():

@@ -14,12 +14,13 @@ READMES = {
         "Times are for a 50 ms round trip between relay and home "
         "([method and all results](doc/reference/performance.md)):",
         "A small message reaches the mailbox in {delivered[ours]} ms, compared with {delivered[reusing]} ms "
-        "through Postfix with TLS reuse, but takes {cpu_starttls_reuse[value]} times the CPU time.",
+        "through Postfix with TLS reuse, but takes {cpu_starttls_postfix[ours]} ms of CPU time instead of "
+        "{cpu_starttls_postfix[reusing]}.",
         "The sender waits longer, because the verdict comes from your server: {accepted[ours]} ms, compared "
         "with {accepted[reusing]} ms when Postfix just queues the message.",
-        "Compared with the faster of two Postfix setups, 50 MB take {workload_50_mb[value]} times as long, "
-        "100 recipients {workload_100_recipients[value]} times (each costs a round trip), an outbound "
-        "message {workload_outbound[value]} times, and a backlog of 5,000 messages "
+        "Compared with the faster of two Postfix setups, a 50 MB message takes {workload_50_mb[value]} times "
+        "as long, 100 recipients {workload_100_recipients[value]} times (each costs a round trip), "
+        "200 outbound messages {workload_outbound_messages[value]} times, and a backlog of 5,000 messages "
         "{workload_backlog[value]} times.",
         "An idle home with tinc, including Postfix and systemd, uses {Home with tinc memory[value]} MiB of "
         "memory and {Home with tinc network traffic[value]} MB of traffic a day.",
@@ -29,14 +30,14 @@ READMES = {
         "Los tiempos son para 50 ms de ida y vuelta entre el relay y el servidor de buzones "
         "([método y todos los resultados](doc/reference/performance.md), en inglés):",
         "Un mensaje pequeño llega al buzón en {delivered[ours]} ms, frente a {delivered[reusing]} ms con un "
-        "Postfix que reutiliza las conexiones TLS, a cambio de {cpu_starttls_reuse[value]} veces su tiempo "
-        "de CPU.",
+        "Postfix que reutiliza las conexiones TLS, pero gasta {cpu_starttls_postfix[ours]} ms de CPU en vez "
+        "de {cpu_starttls_postfix[reusing]}.",
         "El remitente espera más, porque la respuesta viene de tu servidor: {accepted[ours]} ms, frente a "
         "{accepted[reusing]} ms cuando Postfix se limita a poner el mensaje en cola.",
         "Frente a la más rápida de dos configuraciones de Postfix, 50 MB tardan {workload_50_mb[value]} "
         "veces lo que con ella; 100 destinatarios, {workload_100_recipients[value]} veces (cada uno cuesta "
-        "una ida y vuelta); un mensaje saliente, {workload_outbound[value]} veces, y una cola de 5.000 "
-        "mensajes, {workload_backlog[value]} veces.",
+        "una ida y vuelta); 200 mensajes salientes, {workload_outbound_messages[value]} veces, y una cola "
+        "de 5.000 mensajes, {workload_backlog[value]} veces.",
         "En reposo, un servidor de buzones con tinc, contando Postfix y systemd, usa "
         "{Home with tinc memory[value]} MiB de memoria y "
         "{Home with tinc network traffic[value]} MB de tráfico al día.",

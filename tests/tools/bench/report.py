@@ -46,7 +46,12 @@ class Figure(NamedTuple):
         if self.is_void:
             return "not measured"
         space = "" if self.unit in (RATIO, "%") else " "
-        return "never" if math.isinf(self.value) else f"{number(self.value)}{space}{self.unit}"
+        if math.isinf(self.value):
+            return "never"
+        text = number(self.value)
+        if self.is_missed and self.target.endswith(f" {text}"):  # rounding would hide the miss
+            text = f"{self.value:,.5g}"
+        return f"{text}{space}{self.unit}"
 
 
 class Failure(NamedTuple):
