@@ -229,7 +229,7 @@ enum exchange_action exchange_continue(struct exchange *exchange, const struct e
 enum exchange_action exchange_restart(struct exchange *exchange, const struct exchange_plan *plan)
 {
 	exchange->plan = *plan;
-	exchange->result = (struct exchange_result){.size_limit = exchange->result.size_limit};
+	exchange->result = (struct exchange_result){.code = 0};
 	exchange->recipient_count = 0;
 	return send_mail(exchange);
 }
