@@ -146,11 +146,13 @@ def test_defers_mail_while_port_25_is_blocked(community):
 
 
 def test_strict_receiver_accepts_message_and_bounce(community):
-    """SPEC 8.15"""
+    """SPEC 8.15. Both use one connection, as they do when the ingress sends them in a row."""
     name = provider_hostname(community["ana"].public)
     community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", name)
-    for sender, result, helo in (MARTA, "pass", name), ("", "none", f"[{community['ana'].public}]"):
-        send(community, EXTERNAL_SENDER, result, sender=sender)
+    with session(community) as client:
+        for sender, subject in (MARTA, "pass"), ("", "none"):
+            client.sendmail(sender, EXTERNAL_SENDER, f"From: {MARTA}\nSubject: {subject}\n\nHello!\n")
+    for result, helo in ("pass", name), ("none", f"[{community['ana'].public}]"):
         message = wait_for_message(community.external, result)
         assert message["Received-SPF"].startswith(result) and message["Received"].startswith(f"from {helo} ")
         assert not re.search("secret|10[.]66|invalid", str(message))
@@ -187,6 +189,8 @@ def test_static_route_overrides_mx(community):
     used = exit_of(community)["senders"][0]["used"]
     with session(community) as client:
         refused = client.sendmail(MARTA, ["pepe@inside.example", *others], "Subject: inside\n\nx\n")
+        client.mail(MARTA)
+        assert client.rcpt(others[0])[0] == 250  # the path is chosen again for each transaction
     assert {address: code for address, (code, _) in refused.items()} == dict.fromkeys(others, 452)
     assert exit_of(community)["senders"][0]["used"] == used + 1
     assert community["ana"].public in wait_for_message(community["luz"], "inside")["Received"]

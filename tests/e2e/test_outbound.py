@@ -16,7 +16,7 @@ from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound_setup import SETUP
 from tests.support import dns_table, dnssec, schema, smtp
 from tests.support.build import SOURCE
-from tests.support.community import CONF, INGRESS, RELAY, SECONDS, Community, finding_names
+from tests.support.community import CONF, INGRESS, RELAY, RELAY_LOG, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, provider_hostname
@@ -252,6 +252,38 @@ def test_the_documented_steps_delete_only_the_spam(community, luz):
     wait_for_message(community, "genuine")
     community.wait_for_output("luz", "grep -rh ^Subject /var/home/marta", "inbound from the same sender")
     assert "Subject: spam" not in "".join(community.mail.inbox())
+
+
+def send_burst(luz, numbers):
+    luz.sh(
+        f"for n in {' '.join(map(str, numbers))}; do "
+        f"echo Subject: burst $n | sendmail -f {MARTA} {EXTERNAL_SENDER}; done"
+    )
+
+
+def burst_arrivals(community):
+    return sorted(map(int, re.findall(r"^Subject: burst (\d+)$", "".join(community.mail.inbox()), re.M)))
+
+
+def used_recipients(community):
+    return community.status("vps")["exit"]["senders"][0]["used"]
+
+
+def test_a_burst_shares_connections_and_is_counted_exactly(community, luz):
+    """SPEC 9.11, 8.15. A busy host may need several bursts, since an idle connection soon expires."""
+    vps, used, sent = community["vps"], used_recipients(community), []
+    log_start = len(vps.read(RELAY_LOG))
+
+    def burst_shares_a_connection():
+        numbers = range(len(sent), len(sent) + 10)
+        sent.extend(numbers)
+        send_burst(luz, numbers)
+        wait_until("the burst arrives", lambda: burst_arrivals(community) == sent, SECONDS, interval=0.5)
+        log = vps.read(RELAY_LOG)[log_start:]
+        return 0 < len(re.findall(r"submission/smtpd\S+ connect from", log)) < len(sent)
+
+    wait_until("the exit logs fewer connections than messages", burst_shares_a_connection, SECONDS)
+    assert used_recipients(community) == used + len(sent)
 
 
 def with_from(name):
