@@ -307,6 +307,11 @@ def test_only_messages_count_and_parallel_sessions_stay_within_the_limit(communi
 def test_undo_exit_keeps_relay_and_counts_remaining_mail(community):
     send(community, "x@far.example", "left behind")
     wait_until("it is deferred", lambda: '"outbound: ' in community.queue("ana"), SECONDS)
+    with contextlib.ExitStack() as stack:  # leaves more idle processes than Postfix's log socket has slots
+        for _ in range(15):
+            client = stack.enter_context(session(community))
+            client.mail(PROBE)
+            assert client.rcpt("mesh-probe@exit.invalid")[0] == 250
     community.run("ana", "meshctl undo exit; meshctl relay-config")
     wait_until("ana's exit is off", lambda: "exit" not in community.status("ana"), SECONDS, interval=1)
     wait_until("port 2587 is closed", lambda: not community["ana"].sh("ss -Hlnt 'sport = :2587'"), SECONDS)
