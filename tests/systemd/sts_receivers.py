@@ -72,6 +72,7 @@ class _PolicyRequest(http.server.BaseHTTPRequestHandler):
         self.send_header("Location", "/moved")
         self.end_headers()
         self.wfile.write(domain.policy.encode())
+        self.request.unwrap()  # without a length, only TLS's close_notify shows that the body is whole
 
     def log_message(self, *_):
         pass
