@@ -41,7 +41,7 @@ _BAD_LUCK = 1e-5  # the chance that the liar exceeds its share in a run without 
 # Allowed growth over the initial usage. The heap does not fully shrink after a burst of connections.
 _SLACK_UNDER_FAULTS, _SLACK_AT_REST = Usage(32, 8192), Usage(6, 3072)
 # A publisher retains fake members for their grace period and keeps probing them.
-_MEMBER_KIB = 32  # doc/reference/performance.md: a publisher of 1,000 members has about 32 MiB
+_MEMBER_KIB = 32  # a little more than a publisher needs for each member (doc/reference/performance.md)
 _WORKER_DESCRIPTORS, _LANE_WORKERS = 3, 16  # store/os/process.c, proto/task.h
 
 # Where today's design breaks a rule. These cases are counted by name, and do not fail a run.
