@@ -373,6 +373,17 @@ def test_cached_connection_is_not_used_after_the_exit_has_changed_its_key(home, 
     assert send()[0] == 451 and count_messages(ana) == count
 
 
+def test_exits_with_the_same_key_do_not_share_a_connection(home, ana, rosa):
+    show_certificate(rosa, home.ana)
+    roster = json.loads((rig.VAR / "ingress-relays.json").read_text())
+    roster["exits"][1]["pin"] = home.ana.pin
+    sandbox.replace(rig.VAR / "ingress-relays.json", json.dumps(roster))
+    client = log_in()
+    assert [send(client)[0] for _ in range(20)] == [250] * 20
+    exits = logged("relay")
+    assert (count_messages(ana), count_messages(rosa)) == (exits.count(("ana",)), exits.count(("rosa",)))
+
+
 # --- Several exits ---
 
 
