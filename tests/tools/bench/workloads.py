@@ -99,13 +99,16 @@ def deliver(route, size_bytes=MESSAGE_BYTES, recipients=1, messages=1):
     )
 
 
-def median_seconds(lab, routes, rounds=ROUNDS, **workload):
-    """The contenders take turns. A small message goes first, so that each has its connection open."""
+def median_seconds(lab, routes, rounds=ROUNDS, recipients=1, **workload):
+    """The contenders take turns. A small message goes first, so that each has its connections open.
+
+    It has the same recipients, because Postfix uses one connection for every 50.
+    """
     samples = {contender: [] for contender in routes}
     for _ in range(1 if lab.is_quick else rounds):
         for contender, route in routes.items():
-            deliver(route)
-            samples[contender].append(deliver(route, **workload))
+            deliver(route, recipients=recipients)
+            samples[contender].append(deliver(route, recipients=recipients, **workload))
     return {contender: statistics.median(seconds) for contender, seconds in samples.items()}
 
 
