@@ -22,9 +22,9 @@ static uint8_t seen_keys[SEEN_MAX + 1][KEY_SIZE];
 static char seen_domains[DOMAINS_MAX + 1][DOMAIN_LENGTH_MAX + 1];
 static unsigned seen_key_count, seen_domain_count;
 
-__typeof__(card_decode) __real_card_decode, __wrap_card_decode;
-__typeof__(card_sign) __real_card_sign, __wrap_card_sign;
-__typeof__(beacon_sign) __real_beacon_sign, __wrap_beacon_sign;
+typeof(card_decode) __real_card_decode, __wrap_card_decode;
+typeof(card_sign) __real_card_sign, __wrap_card_sign;
+typeof(beacon_sign) __real_beacon_sign, __wrap_beacon_sign;
 
 enum result __wrap_card_decode(struct bytes document, bool is_verified, struct card *card)
 {

@@ -73,7 +73,7 @@ static int open_connection(struct bytes data, int *peer_fd)
 }
 
 int __wrap_connect(int fd, const struct sockaddr *address, socklen_t length);
-__typeof__(nanosleep) __wrap_nanosleep;
+typeof(nanosleep) __wrap_nanosleep;
 
 int __wrap_connect(int fd, const struct sockaddr *address, socklen_t length)
 {
@@ -253,7 +253,7 @@ void fuzz_relay_log(struct bytes input)
 
 /* --- The browser --- */
 
-__typeof__(MHD_run_wait) __wrap_MHD_run_wait;
+typeof(MHD_run_wait) __wrap_MHD_run_wait;
 
 /* Serves one connection with the request, and then stops the server. */
 enum MHD_Result __wrap_MHD_run_wait(struct MHD_Daemon *daemon, int32_t timeout_ms)

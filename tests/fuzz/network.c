@@ -204,8 +204,8 @@ void parallel_for(unsigned count, parallel_fn *work, void *context)
 
 /* --- This machine --- */
 
-__typeof__(sockaddr_is_local) __wrap_sockaddr_is_local;
-__typeof__(local_source_address) __wrap_local_source_address;
+typeof(sockaddr_is_local) __wrap_sockaddr_is_local;
+typeof(local_source_address) __wrap_local_source_address;
 
 bool __wrap_sockaddr_is_local(const struct address *address)
 {
@@ -219,12 +219,12 @@ struct address __wrap_local_source_address(const struct address *to)
 
 /* --- TLS: the handshake succeeds, and nothing is encrypted --- */
 
-__typeof__(SSL_CTX_new) __wrap_SSL_CTX_new, __real_SSL_CTX_new;
-__typeof__(SSL_connect) __wrap_SSL_connect;
-__typeof__(SSL_read_ex) __wrap_SSL_read_ex;
-__typeof__(SSL_write_ex) __wrap_SSL_write_ex;
-__typeof__(tls_pin_of) __wrap_tls_pin_of;
-__typeof__(tls_use_own_certificate) __wrap_tls_use_own_certificate;
+typeof(SSL_CTX_new) __wrap_SSL_CTX_new, __real_SSL_CTX_new;
+typeof(SSL_connect) __wrap_SSL_connect;
+typeof(SSL_read_ex) __wrap_SSL_read_ex;
+typeof(SSL_write_ex) __wrap_SSL_write_ex;
+typeof(tls_pin_of) __wrap_tls_pin_of;
+typeof(tls_use_own_certificate) __wrap_tls_use_own_certificate;
 
 /* Reuses one context, because creating one takes a millisecond. */
 SSL_CTX *__wrap_SSL_CTX_new(const SSL_METHOD *method)
@@ -272,7 +272,7 @@ bool __wrap_tls_use_own_certificate(SSL_CTX *context, const struct paths *paths)
 
 /* --- Root hints --- */
 
-__typeof__(ldns_zone_new_frm_fp) __wrap_ldns_zone_new_frm_fp;
+typeof(ldns_zone_new_frm_fp) __wrap_ldns_zone_new_frm_fp;
 
 /* Fails to load root hints, so results don't depend on the host's file. Jobs fall back to the resolver. */
 ldns_status __wrap_ldns_zone_new_frm_fp(
@@ -284,7 +284,7 @@ ldns_status __wrap_ldns_zone_new_frm_fp(
 
 /* --- DNSSEC --- */
 
-__typeof__(ldns_verify_rrsig_keylist_notime) __wrap_ldns_verify_rrsig_keylist_notime,
+typeof(ldns_verify_rrsig_keylist_notime) __wrap_ldns_verify_rrsig_keylist_notime,
         __real_ldns_verify_rrsig_keylist_notime;
 
 /* Accepts signatures starting with "v". The rest go to ldns, to check that our records cannot crash it. */

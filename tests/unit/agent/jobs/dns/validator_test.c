@@ -22,10 +22,10 @@ static int resolver_fd;
 static unsigned forwarders;
 static bool avoids_loopback;
 
-__typeof__(blocking_connect) __wrap_blocking_connect;
-__typeof__(blocking_send) __wrap_blocking_send;
-__typeof__(ub_ctx_set_fwd) __wrap_ub_ctx_set_fwd, __real_ub_ctx_set_fwd;
-__typeof__(ub_ctx_set_option) __wrap_ub_ctx_set_option, __real_ub_ctx_set_option;
+typeof(blocking_connect) __wrap_blocking_connect;
+typeof(blocking_send) __wrap_blocking_send;
+typeof(ub_ctx_set_fwd) __wrap_ub_ctx_set_fwd, __real_ub_ctx_set_fwd;
+typeof(ub_ctx_set_option) __wrap_ub_ctx_set_option, __real_ub_ctx_set_option;
 
 int __wrap_blocking_connect(
         int type, const struct address *from, const struct endpoint *to, int64_t deadline_ms)
