@@ -368,7 +368,8 @@ int rescue_main(const struct paths *paths, const char *place, const char *minute
 		return report_failure(errno == EAGAIN ? RESCUE_RUNNING : RESCUE_FAILED);
 	if (!open_listeners(&rescue, port) || !drop_privileges(uid, gid))
 		return report_failure(RESCUE_FAILED);
+	/* meshd writes the roster, so it is unsafe to parse as root. Without it, no relay is admitted. */
 	if (rescue.is_at_home)
-		ingress_relays_read(paths, &rescue.roster); /* written by meshd; unsafe to parse as root */
+		(void)ingress_relays_read(paths, &rescue.roster);
 	return serve(&rescue);
 }

@@ -10,14 +10,15 @@
 #include "store/codec/record_json.h"
 
 /* Reads a regular file; a symbolic link is refused. Returns NULL if it is missing or is not JSON. */
-json_t *json_file_read(const char *directory, const char *name);
+[[nodiscard]] json_t *json_file_read(const char *directory, const char *name);
 
 /* Reads a file as a record (record_json.h). Returns false and zeroes `out` if it is missing or invalid. */
-bool json_file_read_record(const char *directory, const char *name, const struct schema *schema, void *out);
+[[nodiscard]] bool json_file_read_record(
+        const char *directory, const char *name, const struct schema *schema, void *out);
 
 /*
  * Replaces the file atomically and durably. On a full disk, overwrites it in place instead, so that the
  * ingress can still report its status. On failure, returns false and sets errno.
  */
-bool json_file_write_record(const char *directory, const char *name, const struct schema *schema,
-        const void *record, mode_t mode);
+[[nodiscard]] bool json_file_write_record(const char *directory, const char *name,
+        const struct schema *schema, const void *record, mode_t mode);

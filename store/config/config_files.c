@@ -38,8 +38,10 @@ static void save_copy(const char *path, char *const texts[CONFIG_FILE_COUNT])
 	for (enum config_file file = 0; file < CONFIG_FILE_COUNT; file++) {
 		char *old = file_read_at(directory, config_file_names[file]);
 
+		/* The copy is only a fallback, so a full disk must not stop the caller. */
 		if (old == NULL || strcmp(old, texts[file]) != 0)
-			file_replace(directory, config_file_names[file], texts[file], FILE_ACCESS(0600));
+			(void)file_replace(
+			        directory, config_file_names[file], texts[file], FILE_ACCESS(0600));
 		free(old);
 	}
 	close(directory);

@@ -25,4 +25,4 @@ enum result identity_load(const struct paths *paths, uint8_t public_key[KEY_SIZE
  * Creates a random key in the open directory, readable by `group` ((gid_t)-1: the current group). Never
  * replaces an existing key. Returns false and sets errno on failure.
  */
-bool identity_create(int directory, gid_t group);
+[[nodiscard]] bool identity_create(int directory, gid_t group);

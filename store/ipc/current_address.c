@@ -26,7 +26,7 @@ void current_address_save(const struct paths *paths, const struct settings *sett
 	snprintf(text, sizeof text, "%s %s\n", text_of(&settings->public4).text,
 	        text_of(&settings->public6).text);
 	if (old == NULL || strcmp(old, text) != 0)
-		file_replace_in(paths->run, file_name, text, 0644);
+		(void)file_replace_in(paths->run, file_name, text, 0644); /* the next call tries again */
 	free(old);
 }
 

@@ -22,4 +22,4 @@ struct domain_name helo_name_literal(const struct settings *settings);
 struct domain_name helo_name_load(const struct paths *paths);
 
 /* Stores `name` ("" for none). Returns false and sets errno on failure. */
-bool helo_name_save(const struct paths *paths, const char *name);
+[[nodiscard]] bool helo_name_save(const struct paths *paths, const char *name);

@@ -9,10 +9,10 @@
 #include "store/os/paths.h"
 
 /* Replaces the file atomically if its content differs. Returns false and sets errno on failure. */
-bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster);
+[[nodiscard]] bool ingress_relays_write(const struct paths *paths, const struct roster_request *roster);
 
 /* Reads the file; free `out` with record_fini(). On failure, returns false and leaves `out` unchanged. */
-bool ingress_relays_read(const struct paths *paths, struct roster_request *out);
+[[nodiscard]] bool ingress_relays_read(const struct paths *paths, struct roster_request *out);
 
 /* Returns a value that changes when the file is replaced. */
 uint64_t ingress_relays_stamp(const struct paths *paths);

@@ -19,10 +19,10 @@
 struct ingress_status ingress_status_persistent(const struct ingress_status *status);
 
 /* Replaces the current status atomically. Returns false and sets errno on failure. */
-bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
+[[nodiscard]] bool ingress_status_write(const struct paths *paths, const struct ingress_status *status);
 
 /* Saves the persistent subset of `status` if it changed. Returns false and sets errno on failure. */
-bool ingress_status_save(const struct paths *paths, const struct ingress_status *status);
+[[nodiscard]] bool ingress_status_save(const struct paths *paths, const struct ingress_status *status);
 
 /* Returns the directory holding the latest status, preferring /run. The result points into `paths`. */
 const char *ingress_status_directory(const struct paths *paths);
@@ -31,4 +31,4 @@ const char *ingress_status_directory(const struct paths *paths);
  * Reads the latest status; free `out` with record_fini(). Returns false and zeroes `*out` if the file is
  * missing or malformed.
  */
-bool ingress_status_read(const struct paths *paths, struct ingress_status *out);
+[[nodiscard]] bool ingress_status_read(const struct paths *paths, struct ingress_status *out);

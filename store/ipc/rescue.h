@@ -38,21 +38,21 @@ struct rescue_report {
 };
 
 /* The send and receive functions return false if the peer is gone or sends malformed data. */
-bool rescue_send_digests(int socket, const struct rescue_digest *digests, unsigned count);
-bool rescue_receive_digests(int socket, struct rescue_server *rescue_server);
-bool rescue_send_report(int socket, const struct rescue_report *report);
+[[nodiscard]] bool rescue_send_digests(int socket, const struct rescue_digest *digests, unsigned count);
+[[nodiscard]] bool rescue_receive_digests(int socket, struct rescue_server *rescue_server);
+[[nodiscard]] bool rescue_send_report(int socket, const struct rescue_report *report);
 
 /*
  * Receives one report, replacing anything but printable ASCII in addresses with "?". The caller frees
  * `report->copy.content`, which is NULL on failure.
  */
-bool rescue_receive_report(int socket, struct rescue_report *report);
+[[nodiscard]] bool rescue_receive_report(int socket, struct rescue_report *report);
 
 /*
  * Takes the rescue lock and holds it until this process exits. `group` is the ingress group. Returns false
  * and sets errno on failure (EAGAIN if already locked).
  */
-bool rescue_lock_take(const struct paths *paths, gid_t group);
+[[nodiscard]] bool rescue_lock_take(const struct paths *paths, gid_t group);
 
 /* Returns true if another process holds the rescue lock. */
 bool rescue_lock_is_taken(const struct paths *paths);

@@ -25,19 +25,19 @@ struct file_access {
  * Returns the contents as a string that the caller frees, or NULL (EFBIG above FILE_SIZE_MAX). A leading byte
  * order mark is dropped. NUL bytes become 0x01, so that they cannot truncate the string.
  */
-char *file_read(const char *path);
+[[nodiscard]] char *file_read(const char *path);
 
 /* Like file_read() for a descriptor, which it closes. If `fd` is negative, fails without changing errno. */
-char *file_read_fd(int fd);
+[[nodiscard]] char *file_read_fd(int fd);
 
 /* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */
-char *file_read_at(int directory, const char *name);
+[[nodiscard]] char *file_read_at(int directory, const char *name);
 
 /* Appends the rest of a blocking descriptor to `out`. At its size limit, stops and sets only `out->error`. */
-bool file_read_all(int fd, struct buffer *out);
+[[nodiscard]] bool file_read_all(int fd, struct buffer *out);
 
 /* Writes all of `data` to a blocking descriptor. */
-bool file_write_all(int fd, struct bytes data);
+[[nodiscard]] bool file_write_all(int fd, struct bytes data);
 
 /* Closes `fd` unless it is negative. Preserves errno, so that it can clean up after a failure. */
 void close_if_open(int fd);
@@ -46,16 +46,16 @@ void close_if_open(int fd);
  * Atomically creates or replaces a file in an open directory, using ".NAME.new", fsync() and rename(). Does
  * not follow symbolic links. The caller must exclude other writers.
  */
-bool file_replace(int directory, const char *name, const char *text, struct file_access access);
+[[nodiscard]] bool file_replace(int directory, const char *name, const char *text, struct file_access access);
 
 /* Like file_replace(), given the path of the directory. The file belongs to the current user. */
-bool file_replace_in(const char *directory, const char *name, const char *text, mode_t mode);
+[[nodiscard]] bool file_replace_in(const char *directory, const char *name, const char *text, mode_t mode);
 
 /*
  * Overwrites a file in place, which works on a full disk if the text fits in the allocated blocks. Not
  * atomic. Does not follow symbolic links.
  */
-bool file_overwrite(int directory, const char *name, const char *text);
+[[nodiscard]] bool file_overwrite(int directory, const char *name, const char *text);
 
 /*
  * Returns a value that changes when the file is written or replaced, or its mode changes; for a directory,

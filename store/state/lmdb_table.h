@@ -19,5 +19,5 @@ enum table_change {
  * caller must exclude other writers. On failure, returns false and sets errno; an undamaged table is
  * left unchanged.
  */
-bool lmdb_table_write(
+[[nodiscard]] bool lmdb_table_write(
         const char *directory, const char *name, const struct lookup_table *wanted, enum table_change change);

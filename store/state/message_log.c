@@ -58,5 +58,5 @@ void message_log_removal(const struct paths *paths, const struct message_record 
 
 	removal.time_s = time(NULL);
 	snprintf(removal.outcome, sizeof removal.outcome, "%s", outcome);
-	message_log_append(paths, &removal);
+	(void)message_log_append(paths, &removal); /* a full disk must not prevent a removal */
 }

@@ -30,10 +30,10 @@
  * being written. A missing file counts as empty. Returns false, and sets errno, if a file cannot be read.
  */
 typedef void message_log_visit_fn(void *context, const struct message_record *record);
-bool message_log_read(const struct paths *paths, message_log_visit_fn *visit, void *context);
+[[nodiscard]] bool message_log_read(const struct paths *paths, message_log_visit_fn *visit, void *context);
 
 /* Appends `record`. Returns the size of the log in bytes, or -1 if it cannot be written. */
-int64_t message_log_append(const struct paths *paths, const struct message_record *record);
+[[nodiscard]] int64_t message_log_append(const struct paths *paths, const struct message_record *record);
 
 /* Appends a record that the quarantined copy `record` has just left the quarantine with `outcome`. */
 void message_log_removal(const struct paths *paths, const struct message_record *record, const char *outcome);

@@ -23,15 +23,15 @@
 #include "store/os/paths.h"
 
 /* Merges `request` into the stored routes. The caller always frees `result`, which must be empty. */
-bool relay_tables_set_routes(const struct paths *paths, const struct route_maps_request *request,
-        struct route_maps_result *result, struct reason *error);
+[[nodiscard]] bool relay_tables_set_routes(const struct paths *paths,
+        const struct route_maps_request *request, struct route_maps_result *result, struct reason *error);
 
 /* Replaces all recipient lists. */
-bool relay_tables_set_recipients(
+[[nodiscard]] bool relay_tables_set_recipients(
         const struct paths *paths, const struct recipient_lists *lists, struct reason *error);
 
 /* Writes the tables from the stored routes or, if those are missing or empty, from root's `copy` of them. */
-bool relay_tables_restore(const struct paths *paths, struct bytes copy, struct reason *error);
+[[nodiscard]] bool relay_tables_restore(const struct paths *paths, struct bytes copy, struct reason *error);
 
 /* Looks `domain` up in the stored routes. Returns false if they are unreadable, missing or empty. */
-bool relay_tables_find_route(const struct paths *paths, const char *domain, bool *is_routed);
+[[nodiscard]] bool relay_tables_find_route(const struct paths *paths, const char *domain, bool *is_routed);

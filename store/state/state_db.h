@@ -31,7 +31,7 @@ void state_db_close(struct state_db *db);
 void state_db_put(struct state_db *db, const char *name, struct bytes value);
 
 /* Writes buffered changes in one transaction. On I/O error, returns false and keeps them buffered. */
-bool state_db_flush(struct state_db *db);
+[[nodiscard]] bool state_db_flush(struct state_db *db);
 
 /*
  * Calls `visit` for each entry of the file, in order of name; the arguments are valid during the call only.

@@ -493,7 +493,8 @@ void byzantine_on_opened(struct world *world, struct node *node, uint32_t sessio
 		link = link_add(adversary, session, adversary->personas[node->index - first_byzantine]);
 	link->is_connected = true;
 	random_bytes(world, ephemeral, sizeof ephemeral);
-	session_init(&link->session, link->dialed != NULL, &link->persona->identity, ephemeral);
+	(void)session_init(
+	        &link->session, link->dialed != NULL, &link->persona->identity, ephemeral); /* valid keys */
 	link_flush(world, link);
 }
 

@@ -55,7 +55,7 @@ static struct exit_list read_exits(const struct worker *worker)
 	uint8_t seed[RNG_SEED_SIZE];
 	struct rng rng;
 
-	ingress_relays_read(worker->paths, &roster);
+	(void)ingress_relays_read(worker->paths, &roster); /* no roster, no exits: sent another way */
 	exits = exits_list(&worker->config->settings, &roster);
 	record_fini(&roster_schema, &roster);
 	randombytes_buf(seed, sizeof seed);

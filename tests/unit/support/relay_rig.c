@@ -199,7 +199,7 @@ static void flush_link(struct link *link)
 
 	if (link->session.output.length == 0)
 		return;
-	buffer_take(&link->session.output, &data, &length);
+	assert_int_equal(buffer_take(&link->session.output, &data, &length), RESULT_OK);
 	core_recv(rig.core, rig.now, link->id, bytes_of(data, length));
 	free(data);
 }

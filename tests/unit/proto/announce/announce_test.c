@@ -169,8 +169,9 @@ static void detects_clone_after_second_conflicting_beacon(void **state)
 	(void)state;
 	for (unsigned i = 0; i < 3; i++) {
 		assert_int_equal(announce_is_cloned(&announce, &ctx), i >= 2);
-		person_send_beacon(&ana, members.self->beacon.seq + 1, &(struct beacon){.mail_up = true},
-		        &members, &ctx);
+		assert_int_equal(person_send_beacon(&ana, members.self->beacon.seq + 1,
+		                         &(struct beacon){.mail_up = true}, &members, &ctx),
+		        RESULT_OK);
 		assert_true(signs_beacon_after(2000));
 	}
 	assert_int_equal(count_events(&ctx, EVENT_CLONE_DETECTED), 1);

@@ -27,8 +27,8 @@ static int setup(void **state)
 	persons_befriend(&luz, &paz);
 	settings = settings_of(&ana);
 	node_init(&ctx, &members, &ana, &settings);
-	person_send_card(&luz, 1, &members, &ctx);
-	person_send_card(&paz, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(person_send_card(&paz, 1, &members, &ctx), RESULT_OK);
 	return 0;
 }
 
@@ -225,7 +225,7 @@ static void a_blocked_member_can_change_only_its_home_and_only_once_released(voi
 	assert_int_equal(person_send_card(&luz, 1000, &members, &ctx), RESULT_UNKNOWN_SIGNER);
 	assert_int_equal(deliver_beacon(&luz, 1, 0), RESULT_UNKNOWN_SIGNER);
 	block_luz(true);
-	person_send_card(&luz, 1000, &members, &ctx);
+	(void)person_send_card(&luz, 1000, &members, &ctx); /* the entry shows the outcome */
 	assert_int_equal(entry(&luz)->card.home.port, 26);
 	assert_true(member_lists_friend(entry(&luz), paz.key));
 }
@@ -278,9 +278,9 @@ static void a_replay_does_not_roll_back_a_blocked_members_home(void **state)
 	(void)state;
 	block_luz(true);
 	luz.card.home.port = 26;
-	person_send_card(&luz, 3, &members, &ctx);
+	(void)person_send_card(&luz, 3, &members, &ctx); /* the entry shows the outcome */
 	luz.card.home.port = 27;
-	person_send_card(&luz, 2, &members, &ctx);
+	(void)person_send_card(&luz, 2, &members, &ctx); /* the entry shows the outcome */
 	assert_int_equal(entry(&luz)->card.home.port, 26);
 }
 

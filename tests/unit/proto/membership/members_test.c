@@ -35,7 +35,7 @@ static void key16_lookup_requires_signed_card(void **state)
 	memcpy(phantom, luz.key, KEY16_SIZE);
 	members_get_or_add(&members, phantom);
 	assert_null(members_find16(&members, luz.key));
-	person_send_card(&luz, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
 	members_get_or_add(&members, phantom);
 	assert_ptr_equal(members_find16(&members, luz.key), members_find(&members, luz.key));
 }
@@ -45,7 +45,7 @@ static void pruning_deletes_the_persisted_card(void **state)
 	struct effect effect;
 
 	(void)state;
-	person_send_card(&luz, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
 	count_events(&ctx, EVENT_CODES);
 	members_find(&members, luz.key)->distance = DISTANCE_INFINITE;
 	members_find(&members, luz.key)->is_member = false;

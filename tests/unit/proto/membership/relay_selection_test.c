@@ -39,7 +39,7 @@ static void start(void)
 
 	node_init(&ctx, &members, &ana, &settings);
 	for (unsigned i = 0; i < OTHERS; i++)
-		person_send_card(&others[i], 1, &members, &ctx);
+		(void)person_send_card(&others[i], 1, &members, &ctx); /* some are not members */
 }
 
 static unsigned select_relays(bool include_self)
@@ -74,7 +74,8 @@ static void silent_relay_stays_selected(void **state)
 	(void)state;
 	start();
 	ctx.now.mono_ms += INT64_C(365) * DAY_MS;
-	person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	assert_int_equal(person_send_beacon(&others[1], 1, &(struct beacon){.mail_up = true}, &members, &ctx),
+	        RESULT_OK);
 	assert_int_equal(select_relays(false), 2);
 }
 
@@ -106,7 +107,7 @@ static void start_with_exit(const struct person *person, bool is_allowed)
 	node_fini(&ctx, &members);
 	node_init(&ctx, &members, &ana, &settings);
 	for (unsigned i = 0; i < OTHERS; i++)
-		person_send_card(&others[i], 1, &members, &ctx);
+		assert_int_equal(person_send_card(&others[i], 1, &members, &ctx), RESULT_OK);
 }
 
 /* SPEC 9.8 */

@@ -42,7 +42,7 @@ static void announce(struct person *person)
 	static uint64_t seq;
 
 	ctx.now.mono_ms += 60000;
-	person_send_card(person, ++seq, &members, &ctx);
+	assert_int_equal(person_send_card(person, ++seq, &members, &ctx), RESULT_OK);
 }
 
 static bool is_member(const struct person *person)

@@ -41,7 +41,7 @@ static void deliver_cards(uint64_t seq)
 	struct person *const people[] = {&luz, &eva, &paz, &rosa, &eva};
 
 	for (size_t i = 0; i < sizeof people / sizeof people[0]; i++)
-		person_send_card(people[i], seq, &members, &ctx);
+		(void)person_send_card(people[i], seq, &members, &ctx); /* may be stale or unknown */
 }
 
 static void start(void)
@@ -112,7 +112,7 @@ static void a_disconnected_member_is_removed(void **state)
 	(void)state;
 	start();
 	luz.friend_count = 0;
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	assert_null(entry(&paz));
 	assert_null(entry(&rosa));
 	assert_int_equal(count_events(&ctx, EVENT_MEMBER_REMOVED), 2);
@@ -175,17 +175,17 @@ static void a_new_path_ends_the_grace_period(void **state)
 	(void)state;
 	start_publishing();
 	luz.friend_count = 0;
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	advance_days(13);
 	assert_true(is_in_grace_period(&paz));
 
 	list_one_sided(&luz, &paz);
-	person_send_card(&luz, 3, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 3, &members, &ctx), RESULT_OK);
 	advance_days(2);
 	assert_true(member_is_admitted(entry(&paz)));
 
 	luz.friend_count = 0;
-	person_send_card(&luz, 4, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 4, &members, &ctx), RESULT_OK);
 	advance_days(13);
 	assert_true(is_in_grace_period(&paz));
 }
@@ -203,11 +203,11 @@ static void a_beacon_waits_while_its_author_is_not_admitted(void **state)
 	assert_false(documents_release(&members, &ctx, &update) || member_has_beacon(entry(&eva)));
 
 	list_one_sided(&eva, &luz);
-	person_send_card(&eva, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&eva, 2, &members, &ctx), RESULT_OK);
 	assert_true(documents_release(&members, &ctx, &update) && member_has_beacon(entry(&eva)));
 
 	eva.friend_count = 0;
-	person_send_card(&eva, 3, &members, &ctx);
+	assert_int_equal(person_send_card(&eva, 3, &members, &ctx), RESULT_OK);
 	assert_false(documents_release(&members, &ctx, &update) || member_has_beacon(entry(&eva)));
 }
 
@@ -293,8 +293,9 @@ static void members_are_admitted_by_descending_share_and_then_by_key(void **stat
 				struct person *person = person_generate(number++);
 
 				persons_befriend(friends[i], person);
-				person_send_card(friends[i], 2 + k, &members, &ctx);
-				person_send_card(person, 1, &members, &ctx);
+				assert_int_equal(
+				        person_send_card(friends[i], 2 + k, &members, &ctx), RESULT_OK);
+				assert_int_equal(person_send_card(person, 1, &members, &ctx), RESULT_OK);
 				free(person);
 			}
 		}

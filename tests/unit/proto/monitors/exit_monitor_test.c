@@ -130,7 +130,8 @@ static void befriend_nine_exits(struct friend friends[OFFERS])
 	luz->settings.friend_count = OFFERS;
 	cluster_configure(LUZ);
 	for (unsigned i = 0; i < OFFERS; i++)
-		person_send_card(&relays[i], 1, &luz->core->members, &luz->core->ctx);
+		assert_int_equal(
+		        person_send_card(&relays[i], 1, &luz->core->members, &luz->core->ctx), RESULT_OK);
 	cluster_run(120);
 }
 

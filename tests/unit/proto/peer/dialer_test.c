@@ -24,7 +24,7 @@ static int setup(void **state)
 	settings = settings_of(&ana);
 	node_init(&ctx, &members, &ana, &settings);
 	luz.card.vpn = (struct endpoint){{ADDRESS_V4_BYTES, {10, 66, 7, 7}}, 777};
-	person_send_card(&luz, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
 	dialer_update(&dialer, &ctx, &members, &(struct friend_removals){.count = 0});
 	target = dialer_find(&dialer, luz.key);
 	return 0;

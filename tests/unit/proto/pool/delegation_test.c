@@ -148,10 +148,10 @@ static void identifies_publisher_by_delegated_address_and_name(void **state)
 	assert_int_equal(lookup(JOB_OK), 15000);
 	delegation_find_publishers(&delegation, &members);
 	assert_int_equal(delegation.publisher_count, 0);
-	person_send_card(&ana, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&ana, 1, &members, &ctx), RESULT_OK);
 	delegation_find_publishers(&delegation, &members);
 	assert_memory_equal(delegation.list[0].key, ana.key, KEY_SIZE);
-	person_send_card(&rosa, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&rosa, 1, &members, &ctx), RESULT_OK);
 	delegation_find_publishers(&delegation, &members);
 	assert_int_equal(delegation.publisher_count, 1);
 	assert_memory_equal(delegation.publishers[0], rosa.key, KEY_SIZE);

@@ -113,7 +113,7 @@ static int setup(void **state)
 	for (unsigned i = 0; i < PEOPLE; i++) {
 		memset(dnskeys[i], (int)i + 1, DNSKEY_SIZE);
 		people[i]->card.dnskey = bytes_of(dnskeys[i], DNSKEY_SIZE);
-		person_send_card(people[i], 1, &members, &ctx);
+		assert_int_equal(person_send_card(people[i], 1, &members, &ctx), RESULT_OK);
 		copies[i] = (struct zone_copy){.address = people[i]->card.public4, .status = SIGNATURE_VALID};
 		memcpy(copies[i].signer, dnskeys[i], DNSKEY_SIZE);
 		copies[i].expires_s = ctx.now.wall_ms / 1000 + ZONE_SIGNATURE_LIFETIME_S;
@@ -179,8 +179,10 @@ static void distinguishes_removed_from_joining_publisher_after_restart(void **st
 	struct guard_view view = {&ctx, &members, &delegation, &monitor.pools[0]};
 
 	(void)state;
-	person_send_beacon(&bea, 1, &(struct beacon){.draining = false}, &members, &ctx);
-	person_send_beacon(&cas, 1, &(struct beacon){.draining = false}, &members, &ctx);
+	assert_int_equal(
+	        person_send_beacon(&bea, 1, &(struct beacon){.draining = false}, &members, &ctx), RESULT_OK);
+	assert_int_equal(
+	        person_send_beacon(&cas, 1, &(struct beacon){.draining = false}, &members, &ctx), RESULT_OK);
 	serve_keys("abc");
 	look_up(0, DS_VALIDATED, "abc");
 	delegate_to("a");

@@ -68,9 +68,9 @@ static int setup(void **state)
 	memset(probes, 0, sizeof probes);
 	changes_logged = fake_probes = 0;
 	node_init(&ctx, &members, &ana, &settings);
-	person_send_card(&ana, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&ana, 1, &members, &ctx), RESULT_OK);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-		person_send_card(others[i], 1, &members, &ctx);
+		assert_int_equal(person_send_card(others[i], 1, &members, &ctx), RESULT_OK);
 	delegation = (struct delegation){.count = 0};
 	return 0;
 }
@@ -198,7 +198,7 @@ static void add_fake_relays(struct person *attacker, unsigned count, const struc
 			sybils[i]->card.public4 = *target;
 		persons_befriend(attacker, sybils[i]);
 	}
-	person_send_card(attacker, 2, &members, &ctx);
+	assert_int_equal(person_send_card(attacker, 2, &members, &ctx), RESULT_OK);
 	for (unsigned i = 0; i < count; i++) {
 		assert_int_equal(person_send_card(sybils[i], 1, &members, &ctx), RESULT_OK);
 		free(sybils[i]);
@@ -255,7 +255,7 @@ static void a_dynamic_address_is_silent_after_one_failure(void **state)
 {
 	(void)state;
 	paz.card.has_dynamic_address = true;
-	person_send_card(&paz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 	answer_after(0, &paz, RELAY_PROBE_CONFIRMED);
 	answer_after(45000, &paz, RELAY_PROBE_UNREACHABLE);
 	assert_int_equal(result_of(&paz)->reach, REACH_SILENT);
@@ -306,14 +306,14 @@ static void a_probe_in_flight_is_not_credited_to_a_new_address(void **state)
 	run();
 	old_probe = probe_of(&paz);
 	paz.card.public4.bytes[3] = 200;
-	person_send_card(&paz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 	finish(old_probe, (struct relay_probe_result){.status = RELAY_PROBE_CONFIRMED});
 	assert_false(is_reachable(&paz));
 	assert_int_equal(find_probe(probe_of(&paz))->request.address.bytes[3], 200);
 
 	answer(&paz, RELAY_PROBE_CONFIRMED);
 	paz.card.public4.bytes[3] = 201;
-	person_send_card(&paz, 3, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 3, &members, &ctx), RESULT_OK);
 	assert_false(is_reachable(&paz));
 }
 
@@ -329,7 +329,7 @@ static void other_members_probe_only_their_own_relays(void **state)
 	assert_int_equal(reachability.reached_count, 1);
 
 	luz.card.pools = text_bytes("mx.libre.test\n");
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	reachability.has_new_result = true;
 	run();
 	assert_int_equal(reachability.reached_count, 1); /* her pool may have no publisher yet */
@@ -459,11 +459,11 @@ static void pass_seconds(unsigned seconds, enum relay_probe_status status, int64
 static void assert_new_relay_is_probed(unsigned count, enum relay_probe_status status, int64_t delay_ms)
 {
 	paz.card.relays = false;
-	person_send_card(&paz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 	add_fake_relays(&luz, count, NULL);
 	pass_seconds(400, status, delay_ms);
 	paz.card.relays = true;
-	person_send_card(&paz, 3, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 3, &members, &ctx), RESULT_OK);
 	pass_seconds(30, status, delay_ms);
 	assert_true(is_reachable(&paz));
 }
@@ -562,7 +562,7 @@ static void blocking_stops_probes_of_unreached_addresses(void **state)
 	assert_true(result_of(&paz)->probed_ms >= ctx.now.mono_ms - 101000);
 
 	paz.card.public4 = victim; /* nor does a new address help */
-	person_send_card(&paz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&paz, 2, &members, &ctx), RESULT_OK);
 	wait_ms(300000);
 	assert_int_equal(probe_of(&paz), 0);
 }
@@ -611,7 +611,7 @@ static void backs_off_on_failure_and_probes_dynamic_address_more_often(void **st
 	assert_true(reachability.generation == generation + 1 && result_of(&luz)->pool_index == 3);
 	luz.card.has_dynamic_address = true;
 	luz.card.public4.bytes[3]++;
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	pause_after(JOB_OK, RELAY_PROBE_UNREACHABLE);
 	assert_int_equal(reachability.generation, generation + 2);
 	assert_int_equal(pause_after(JOB_OK, RELAY_PROBE_CONFIRMED), 45);

@@ -33,7 +33,7 @@ static int setup(void **state)
 	settings = settings_of(&ana);
 	settings.publish = true;
 	node_init(&ctx, &members, &ana, &settings);
-	person_send_card(&ana, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&ana, 1, &members, &ctx), RESULT_OK);
 	delegation = (struct delegation){.seen_ms = 1};
 	dnssec = (struct dnssec_monitor){.pools[0].checked_ms = 1};
 	memcpy(dnssec.pools[0].pool, settings.pools[0].text, sizeof dnssec.pools[0].pool);
@@ -77,15 +77,16 @@ static void answer(const char *error)
 
 static void publish_first_zone(void)
 {
-	person_send_card(&luz, 1, &members, &ctx);
-	person_send_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
+	assert_int_equal(
+	        person_send_beacon(&luz, 1, &(struct beacon){.mail_up = true}, &members, &ctx), RESULT_OK);
 	assert_true(run_after(0));
 }
 
 static void warm_up_lasts_at_most_one_minute(void **state)
 {
 	(void)state;
-	person_send_card(&luz, 1, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 1, &members, &ctx), RESULT_OK);
 	assert_false(run_after(0));
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.started_ms + 60000);
 	assert_true(run_after(60000));
@@ -121,7 +122,7 @@ static void a_change_of_relays_is_published_within_a_second_and_logged(void **st
 	assert_false(run_after(50000));
 
 	luz.selected_count = 0;
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	assert_false(run_after(100));
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 900);
 	run_after(900); /* no record changes: our address is also the fallback */
@@ -134,7 +135,7 @@ static void any_other_change_waits_ten_seconds(void **state)
 	(void)state;
 	publish_first_zone();
 	answer("");
-	person_send_card(&luz, 2, &members, &ctx);
+	assert_int_equal(person_send_card(&luz, 2, &members, &ctx), RESULT_OK);
 	run_after(100);
 	assert_int_equal(zone_publisher_deadline(&publisher), ctx.now.mono_ms + 9900);
 }
@@ -212,9 +213,10 @@ static void neither_friends_clocks_nor_a_silent_parent_hold_back_a_zone(void **s
 	ctx.now.wall_ms += INT64_C(20000) * ZONE_DAY_S;
 	ctx.now.mono_ms += INT64_C(20000) * ZONE_DAY_S;
 	for (unsigned i = 0; i < 2; i++) {
-		person_send_card(friends[i], 1, &members, &ctx);
-		person_send_beacon(friends[i], UINT64_C(2147483648000), &(struct beacon){.mail_up = true},
-		        &members, &ctx);
+		assert_int_equal(person_send_card(friends[i], 1, &members, &ctx), RESULT_OK);
+		assert_int_equal(person_send_beacon(friends[i], UINT64_C(2147483648000),
+		                         &(struct beacon){.mail_up = true}, &members, &ctx),
+		        RESULT_OK);
 	}
 	assert_true(run_after(0));
 }

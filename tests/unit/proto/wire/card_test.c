@@ -67,7 +67,7 @@ static void the_parser_survives_truncation_and_bit_flips(void **state)
 		assert_int_not_equal(card_decode(bytes_of(vector.data, length), true, &card), RESULT_OK);
 	for (size_t bit = 0; bit < 8 * vector.length; bit++) {
 		vector.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
-		card_decode(vector_bytes(&vector), true, &card);
+		(void)card_decode(vector_bytes(&vector), true, &card); /* may be valid, but must not crash */
 		vector.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
 	}
 }

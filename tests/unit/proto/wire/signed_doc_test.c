@@ -47,7 +47,7 @@ static void a_signature_is_valid_for_one_kind_only(void **state)
 static void every_bit_is_signed(void **state)
 {
 	(void)state;
-	sign("hello");
+	assert_int_equal(sign("hello"), RESULT_OK);
 	for (size_t bit = 0; bit < 8 * length; bit++) {
 		document[bit / 8] ^= (uint8_t)(1 << bit % 8);
 		assert_int_equal(signed_doc_decode(&type, bytes_of(document, length), false, &note),
