@@ -66,7 +66,7 @@ static bool is_routine(struct bytes status, const char *text, bool is_remote_rep
 	        "5.2.1", "5.2.2", "4.2.2",           /* the mailbox is disabled or full */
 	        "5.1.2", "5.1.10", "5.4.4", "5.4.6", /* the domain has no mail server */
 	        "4.4.1", "4.4.3", "4.4.4",           /* its servers never answered */
-	        "5.2.3", "5.3.4",                    /* the message is too large */
+	        "5.2.3", "5.3.4"                     /* the message is too large */
 	};
 
 	if (is_remote_reply && mentions(text, about_sender))

@@ -12,11 +12,7 @@ enum { SMTP_CODE_MAX = 599 };
 #define VALUE(type, member, /* max, */...) FIELD(FIELD_##type, struct message, member, __VA_ARGS__)
 #define FIELDS(...) {TABLE(struct message, __VA_ARGS__), .framing = FRAMING_NONE}
 #define NO_FIELDS {.framing = FRAMING_NONE}
-#define LIST_OF(record, ...)                                                                                 \
-	&(const struct schema)                                                                               \
-	{                                                                                                    \
-		TABLE(record, __VA_ARGS__)                                                                   \
-	}
+#define LIST_OF(record, ...) &(const struct schema){TABLE(record, __VA_ARGS__)}
 #define LIST_OF_VERSIONS &have_entry_schema
 #define NO_LIST NULL
 

@@ -30,7 +30,7 @@ def _lint_each(*argv, files):
 
 
 def clang_format(chosen):
-    _lint_together("clang-format-19", "--dry-run", "--Werror", files=chosen(sources.c_files()))
+    _lint_together("clang-format-22", "--dry-run", "--Werror", files=chosen(sources.c_files()))
 
 
 def black(chosen):
@@ -58,4 +58,4 @@ def clang_tidy(chosen, build_directory):
     headers += [f"(^|/){re.escape(file)}$" for file in tests if file.endswith(".h")]
     files = [file for file in chosen(sources.c_files(sources.PRODUCT) + tests) if file.endswith(".c")]
     options = ("--quiet", f"--header-filter={'|'.join(headers)}", "-p", build_directory)
-    _lint_each("clang-tidy-19", *options, files=files)
+    _lint_each("clang-tidy-22", *options, files=files)

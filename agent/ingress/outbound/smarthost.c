@@ -26,7 +26,8 @@ enum {
 };
 
 static const struct address addresses[] = {
-        {ADDRESS_V4_BYTES, {127, 0, 0, 1}}, {ADDRESS_V4_BYTES, {127, 0, 0, 25}},
+        {ADDRESS_V4_BYTES, {127, 0, 0, 1}},
+        {ADDRESS_V4_BYTES, {127, 0, 0, 25}},
         {ADDRESS_V4_BYTES, {169, 254, 25, 25}}, /* added to `lo` by ingress-rules.sh */
 };
 

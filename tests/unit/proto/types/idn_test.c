@@ -14,11 +14,14 @@
 static void every_spelling_gives_the_same_domain(void **state)
 {
 	static const char *const cases[][2] = {
-	        {"ñandú.example", NANDU}, {"ÑANDÚ.Example.", NANDU},
+	        {"ñandú.example", NANDU},
+	        {"ÑANDÚ.Example.", NANDU},
 	        {"n\u0303andu\u0301.example", NANDU}, /* NFD */
 	        {"ñandú\u3002example", NANDU},        /* an ideographic full stop */
-	        {"XN--AND-6MA2C.example", NANDU}, {"пример.рф", "xn--e1afmkfd.xn--p1ai"},
-	        {"пример.xn--p1ai", "xn--e1afmkfd.xn--p1ai"}, {"straße.example", "xn--strae-oqa.example"},
+	        {"XN--AND-6MA2C.example", NANDU},
+	        {"пример.рф", "xn--e1afmkfd.xn--p1ai"},
+	        {"пример.xn--p1ai", "xn--e1afmkfd.xn--p1ai"},
+	        {"straße.example", "xn--strae-oqa.example"},
 	        {"ſtrasse.example", "strasse.example"},
 	        {"xn--ls8h.example", "xn--ls8h.example"}, /* an emoji */
 	};
