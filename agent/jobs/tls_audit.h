@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 /* Sets `found->tls` within 35 s. Of the rest of `found`, reads `security`, `servers` and the hosts' names. */
 void tls_audit_run(struct dns_client client, const char *helo_name, const struct job_request *request,

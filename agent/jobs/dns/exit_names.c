@@ -5,8 +5,8 @@
  */
 #include <stdio.h>
 
-#include "agent/jobs/dns/iterator.h"
-#include "agent/jobs/dns/reverse.h"
+#include "agent/dns/iterator.h"
+#include "agent/dns/reverse.h"
 #include "agent/jobs/job.h"
 
 enum { LOOKUPS_TIMEOUT_MS = 20000 };

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/dns/iterator.h"
+#include "agent/dns/reverse.h"
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/dns/iterator.h"
-#include "agent/jobs/dns/reverse.h"
 #include "agent/jobs/job.h"
 #include "store/ipc/helo_name.h"
 

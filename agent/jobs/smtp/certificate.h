@@ -6,7 +6,7 @@
 
 #include <openssl/types.h>
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 /* Returns true if a CA that this machine trusts has certified `host`, as MTA-STS requires (RFC 8461 4.2). */
 bool certificate_is_trusted(const SSL *tls, const char *host);

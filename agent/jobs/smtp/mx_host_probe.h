@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 /*
  * Probes all addresses of `host` within 35 s and sets its status and reason. If results differ, the highest

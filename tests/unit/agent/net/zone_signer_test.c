@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "agent/jobs/dns/rrsig.h"
+#include "agent/dns/rrsig.h"
 #include "agent/net/zone_signer.h"
 
 static const uint8_t secret[IDENTITY_SECRET_SIZE] = {1};

@@ -4,19 +4,18 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/iterator.h"
+#include "agent/dns/lookup.h"
 #include "proto/jobs/domain_audit.h"
 
-/* Returns the TLSA records in `response`, without a status. */
-struct tlsa_set dns_read_tlsa(const ldns_pkt *response);
+/* Returns the TLSA records in `answer`, without a status. */
+struct tlsa_set dns_read_tlsa(const struct dns_answer *answer);
 
 /*
  * Looks up and validates the TLSA records of `host`, asking the servers of its `zone` directly. Blocks. Sets
- * client->error if the result is TLSA_UNVALIDATED. Unless `kept` is NULL, it receives the response or NULL,
- * which the caller frees.
+ * client->error if the result is TLSA_UNVALIDATED. Unless `kept` is NULL, it receives the answer.
  */
 struct tlsa_set dns_validate_tlsa(
-        struct dns_client *client, struct dns_zone *zone, const char *host, ldns_pkt **kept);
+        struct dns_client *client, struct dns_zone *zone, const char *host, struct dns_answer *kept);
 
 /* Finds the MX hosts of `domain` that have TLSA records, within 9 s. */
 void dns_look_up_dane(struct dns_client client, const char *domain, struct dane_answer *answer);

@@ -15,7 +15,7 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 enum {
 	DNS_ZONE_SERVERS_MAX = 13,    /* enough for the largest zones; extra servers are ignored */
@@ -59,16 +59,6 @@ bool dns_zone_is_registry(const struct dns_zone *zone);
 struct dns_server dns_find_host(struct dns_client *client, const char *name);
 
 /*
- * Looks up `name` as seen from the Internet; returns like dns_query_resolver(). Uses the resolver, unless
- * dns_test_resolvers() failed or the answer came from local data such as /etc/hosts. In those cases it
- * queries the authoritative servers, keeping the local answer only if they have none.
- */
-ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_type type);
-
-/* Queries the authoritative servers, following CNAMEs; returns like dns_query_resolver(). */
-ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type);
-
-/*
  * Returns true if `name` has the same address as a sibling that nobody would create, which suggests that
  * only a wildcard covers it. `name` has at least two labels. Bypasses caches.
  */
@@ -82,23 +72,23 @@ enum dns_cut dns_query_cut(struct dns_client *client, struct dns_zone *parent, u
 const struct dns_server *dns_zone_server(struct dns_client *client, struct dns_zone *zone, unsigned index);
 
 /*
- * Try each address of `server`, or each server of `zone`, over TCP. Return the first response, or NULL.
- * Except for NS referrals, it must be authoritative: an empty response from a lame server proves nothing.
+ * Try each address of `server`, or each server of `zone`, and return the first authoritative answer: an empty
+ * response from a lame server proves nothing. Over TCP, a referral also answers an NS query.
  */
-ldns_pkt *dns_query_authority(
-        struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type);
-ldns_pkt *dns_query_zone(
-        struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type);
+[[nodiscard]] struct dns_answer dns_ask_server(struct dns_client *client, const struct dns_server *server,
+        enum dns_transport transport, const char *name, ldns_rr_type type);
+[[nodiscard]] struct dns_answer dns_ask_zone(struct dns_client *client, struct dns_zone *zone,
+        enum dns_transport transport, const char *name, ldns_rr_type type);
+
+/* Adds servers listed in the child's NS set but not in the parent's, since resolvers use them too. */
+void dns_add_own_ns_set(struct dns_client client, struct dns_zone *zone);
 
 /*
- * Queries `server` over UDP, as senders' resolvers do; returns like dns_query_server(). Uses TCP instead if
+ * Queries `server` over UDP, as senders' resolvers do. Uses TCP instead if
  * no root server answers over UDP either, since many networks redirect only that.
  */
-ldns_pkt *dns_query_udp(
+[[nodiscard]] struct dns_answer dns_query_udp(
         struct dns_client *client, const struct address *server, const char *name, ldns_rr_type type);
-
-/* Resolves `name` into the empty `server`, using the resolver. */
-void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server);
 
 /*
  * Fills in the servers for `zone->name` from the NS records in `records`. Accepts `glue` only for names

@@ -12,8 +12,8 @@
 #include <unbound.h>
 #include <unistd.h>
 
+#include "agent/dns/validator.h"
 #include "agent/jobs/blocking_io.h"
-#include "agent/jobs/dns/validator.h"
 
 enum resolver_kind { PASSES_SIGNATURES, STRIPS_SIGNATURES, REFUSES, REFUSES_DS };
 

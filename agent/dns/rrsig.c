@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/jobs/dns/rrsig.h"
+#include "agent/dns/rrsig.h"
 
 #include <time.h>
 

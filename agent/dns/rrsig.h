@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 struct rrsig_check {
 	enum signature_status status; /* best result among the RRSIGs; never SIGNATURE_NO_ANSWER */

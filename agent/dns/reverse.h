@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 /*
  * Sets `name` from the authoritative PTR record for an IPv4 address, or to "" if there is none. Returns false
@@ -12,5 +12,5 @@
  */
 bool dns_find_reverse_name(struct dns_client client, const struct address *address, struct domain_name *name);
 
-/* Returns true if the resolver confirms that `name` has no A record; false if the lookup fails. */
+/* Returns true if `name` has no public A record; false if the lookup fails. */
 bool dns_has_no_address(struct dns_client client, const char *name);

@@ -9,19 +9,12 @@
  */
 #pragma once
 
-#include "agent/jobs/dns/iterator.h"
-
-enum dns_security {
-	DNS_INDETERMINATE, /* no answer, or no trust anchor */
-	DNS_BOGUS,
-	DNS_INSECURE, /* provably outside any chain of trust */
-	DNS_SECURE,
-};
+#include "agent/dns/iterator.h"
 
 struct dns_validator {
 	struct dns_client *client; /* borrowed */
 	struct ub_ctx *unbound;
-	struct reason reason; /* why the last lookup was indeterminate or bogus */
+	struct reason reason; /* why the last lookup failed */
 };
 
 /*
@@ -33,9 +26,6 @@ void dns_validator_init(
 
 void dns_validator_fini(struct dns_validator *validator);
 
-/*
- * Performs a validated lookup. On DNS_SECURE or DNS_INSECURE, sets `*response` to a possibly negative
- * response that the caller frees with ldns_pkt_free(); otherwise sets it to NULL.
- */
-enum dns_security dns_validate(
-        struct dns_validator *validator, const char *name, ldns_rr_type type, ldns_pkt **response);
+/* Performs a validated lookup. An answer that is not `is_signed` is provably unsigned; a bogus one fails. */
+[[nodiscard]] struct dns_answer dns_validate(
+        struct dns_validator *validator, const char *name, ldns_rr_type type);

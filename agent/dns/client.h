@@ -49,6 +49,7 @@ struct dns_client {
 	struct dns_resolver resolvers[DNS_RESOLVERS_MAX];
 	unsigned resolver_count;
 	int64_t deadline_ms;   /* shared by all queries; blocking_now_ms() clock */
+	int64_t reserve_ms;    /* the last part of that time, which dns_lookup() keeps for the resolver */
 	unsigned queries_left; /* so that a chain of referrals cannot make us flood a third party */
 	struct reason error;   /* why the last query failed: a failure, or an rcode */
 	ldns_pkt_rcode rcode;  /* of the last response that was dropped as an error */
@@ -57,6 +58,33 @@ struct dns_client {
 	bool wants_dnssec;
 	bool wants_validation; /* set only the DO bit, so that a resolver reports signed data with AD */
 };
+
+enum dns_source {
+	DNS_NO_ANSWER,
+	DNS_UNCONFIRMED, /* the resolver's answer may be local, and no name server could be asked (lookup.h)
+	                  */
+	DNS_FROM_RESOLVER,
+	DNS_FROM_NAME_SERVER,
+};
+
+/* A NOERROR or NXDOMAIN response, and where it came from. All zero if the query failed. */
+struct dns_answer {
+	ldns_pkt *packet;                        /* owned */
+	const ldns_rr_list *records, *authority; /* its sections */
+	enum dns_source source;
+	bool is_authoritative; /* it has the AA flag, or the resolver stood in for a name server */
+	bool is_missing;       /* NXDOMAIN */
+	bool is_signed;        /* according to the validator or, with `wants_validation`, the resolver */
+	struct reason error; /* set by dns_lookup() if anyone it asked has failed, even if another answered */
+};
+
+/* Declares an answer that is freed at the end of its scope. To return it, use dns_answer_take(). */
+#define DNS_ANSWER [[gnu::cleanup(dns_answer_fini)]] struct dns_answer
+
+/* Takes ownership of `packet`, which may be NULL. */
+struct dns_answer dns_answer_of(ldns_pkt *packet, enum dns_source source);
+struct dns_answer dns_answer_take(struct dns_answer *answer);
+void dns_answer_fini(struct dns_answer *answer);
 
 /* Initializes a client with the resolvers from meshd.conf, or else /etc/resolv.conf. Borrows `config`. */
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
@@ -74,11 +102,9 @@ bool dns_test_resolvers(struct dns_client *client);
 bool dns_client_start(struct dns_client *client, const struct config *config, int64_t timeout_ms,
         struct job_result *result);
 
-/*
- * Queries the local resolvers, which may answer from cache. Returns a NOERROR or NXDOMAIN response, to be
- * freed with ldns_pkt_free(), or NULL.
- */
-ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type);
+/* Queries the local resolvers, which may answer from cache. Jobs use dns_lookup() instead. */
+[[nodiscard]] struct dns_answer dns_query_resolver(
+        struct dns_client *client, const char *name, ldns_rr_type type);
 
 /*
  * Switches to the resolvers in /etc/resolv.conf, which Postfix uses, and tests whether they validate DNSSEC.
@@ -96,18 +122,16 @@ bool dns_has_no_ipv4_route(const struct dns_client *client, const struct address
 bool dns_needs_resolver(const struct dns_client *client);
 
 /*
- * Queries one server without recursion; returns like dns_query_resolver(). Refuses nonpublic addresses so
+ * Queries one server without recursion. Refuses nonpublic addresses so
  * that a hostile NS record cannot direct us to loopback, the LAN or the VPN. Falls back to the resolver if
  * dns_has_no_ipv4_route() or dns_needs_resolver().
  */
-ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
+[[nodiscard]] struct dns_answer dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type);
 
-/* Returns true if dns_query_server() fell back to the resolver for `response`. */
-bool dns_is_from_resolver(const ldns_pkt *response);
-
-/* Queries the name server on 127.0.0.1 over UDP; returns like dns_query_resolver(). */
-ldns_pkt *dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type);
+/* Queries the name server on 127.0.0.1 over UDP. */
+[[nodiscard]] struct dns_answer dns_query_loopback(
+        struct dns_client *client, const char *name, ldns_rr_type type);
 
 /* Receives one record of a zone transfer, borrowed for the call. */
 typedef void dns_record_fn(void *context, const ldns_rr *record);
@@ -125,6 +149,16 @@ bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type);
 /* Returns the first record that matches dns_record_is(), or NULL. */
 const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type);
 
+/* Runs the next statement for each `record` that matches dns_record_is(). `break` does not end it. */
+#define DNS_FOR_EACH(record, records, owner, type)                                                           \
+	for (size_t record##_index = 0; record##_index < ldns_rr_list_rr_count(records); record##_index++)   \
+		for (const ldns_rr *record = ldns_rr_list_rr(records, record##_index);                       \
+		        record != NULL && dns_record_is(record, owner, type); record = NULL)
+
+/* Appends the addresses in matching records to `list`, until `*count` is `max`. */
+void dns_read_addresses(const ldns_rr_list *records, const char *owner, ldns_rr_type type,
+        struct address *list, unsigned *count, unsigned max);
+
 /* Converts an ldns name to a string. Returns false if `rdf` is NULL, not a name, or too long when escaped. */
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
 
@@ -134,17 +168,14 @@ bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE]);
  */
 bool dns_name_is_host(const char *name);
 
-/* Reads the address of an A or AAAA record. Returns false for any other record. */
-bool dns_record_address(const ldns_rr *record, struct address *out);
-
 /*
  * Joins the character-strings of a TXT record, as SPF reads them (RFC 7208 3.3). Bytes that are not printable
  * ASCII become "?". The caller frees the result.
  */
 char *dns_record_text(const ldns_rr *record);
 
-/* Reads the serial from the authoritative answer to an SOA query for `zone`. `response` may be NULL. */
-bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial);
+/* Reads the serial from the authoritative answer to an SOA query for `zone`. */
+bool dns_soa_serial(const struct dns_answer *answer, const char *zone, uint32_t *serial);
 
 /* Returns true if `address` is on this machine, or is its public address. */
 bool dns_address_is_ours(const struct settings *settings, const struct address *address);

@@ -3,7 +3,7 @@
  * Resolving a name server's address takes a nested lookup, so these functions are mutually recursive. `depth`
  * limits the nesting to DEPTH_MAX.
  */
-#include "agent/jobs/dns/iterator.h"
+#include "agent/dns/iterator.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 
 enum {
 	DEPTH_MAX = 4, /* the domain, its DNS provider, and that provider's providers */
-	ALIASES_MAX = 4,
+	UDP_ATTEMPTS = 2,
 };
 
 static const ldns_rr_type address_types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA};
@@ -34,16 +34,8 @@ static bool find_zone(struct dns_client *client, const char *name, unsigned dept
 static void add_addresses(
         struct dns_server *server, const ldns_rr_list *records, const char *owner, ldns_rr_type type)
 {
-	unsigned added = 0;
-
-	for (size_t i = 0; i < ldns_rr_list_rr_count(records) && added < DNS_SERVER_ADDRESSES_MAX; i++) {
-		const ldns_rr *record = ldns_rr_list_rr(records, i);
-
-		if (dns_record_is(record, owner, type) &&
-		        dns_record_address(record, &server->addresses[server->address_count + added]))
-			added++;
-	}
-	server->address_count += added;
+	dns_read_addresses(records, owner, type, server->addresses, &server->address_count,
+	        server->address_count + DNS_SERVER_ADDRESSES_MAX);
 }
 
 /* Drops the server's IPv4 addresses if we have no route to them and it also has an IPv6 address. */
@@ -89,14 +81,12 @@ static void zone_init(struct dns_zone *zone, const char *name)
 
 /* --- Addresses of servers --- */
 
-void dns_resolve_cached(struct dns_client *client, const char *name, struct dns_server *server)
+static void resolve_cached(struct dns_client *client, struct dns_server *server)
 {
 	for (unsigned i = 0; i < ADDRESS_TYPES; i++) {
-		ldns_pkt *response = dns_query_resolver(client, name, address_types[i]);
+		DNS_ANSWER answer = dns_query_resolver(client, server->name, address_types[i]);
 
-		if (response != NULL)
-			add_addresses(server, ldns_pkt_answer(response), NULL, address_types[i]);
-		ldns_pkt_free(response);
+		add_addresses(server, answer.records, NULL, address_types[i]);
 	}
 }
 
@@ -108,19 +98,15 @@ static bool query_addresses(struct dns_client *client, const struct address *aut
         struct dns_server *server, char target[DNS_NAME_SIZE])
 {
 	for (unsigned i = 0; i < ADDRESS_TYPES && target[0] == '\0'; i++) {
-		ldns_pkt *response = dns_query_server(client, authority, DNS_TCP, name, address_types[i]);
-		const ldns_rr *alias;
+		DNS_ANSWER answer = dns_query_server(client, authority, DNS_TCP, name, address_types[i]);
+		const ldns_rr *alias = dns_find_record(answer.records, name, LDNS_RR_TYPE_CNAME);
 
-		if (response == NULL || !ldns_pkt_aa(response)) {
-			ldns_pkt_free(response);
+		if (!answer.is_authoritative)
 			return i > 0; /* tolerate a failure of the AAAA query alone */
-		}
-		alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
 		if (alias == NULL)
-			add_addresses(server, ldns_pkt_answer(response), name, address_types[i]);
+			add_addresses(server, answer.records, name, address_types[i]);
 		else if (server->address_count == 0)
 			dns_name_text(ldns_rr_rdf(alias, 0), target);
-		ldns_pkt_free(response);
 	}
 	return true;
 }
@@ -161,7 +147,7 @@ static const struct dns_server *zone_server(
 	}
 	server->is_resolved = true;
 	if (is_top_level)
-		dns_resolve_cached(client, server->name, server);
+		resolve_cached(client, server);
 	else if (!dns_name_is_within(server->name, zone->name))
 		resolve_iteratively(client, server->name, depth + 1, server);
 	else if (zone->shared_parent.length > 0)
@@ -190,18 +176,18 @@ struct dns_server dns_find_host(struct dns_client *client, const char *name)
 /* --- Zone cuts --- */
 
 /* Classifies the response of the parent's server at `from` to an NS query for child->name. */
-static enum dns_cut read_cut(
-        const ldns_pkt *response, const struct address *from, const char *parent, struct dns_zone *child)
+static enum dns_cut read_cut(const struct dns_answer *answer, const struct address *from, const char *parent,
+        struct dns_zone *child)
 {
-	bool is_referral = !ldns_pkt_aa(response);
-	const ldns_rr_list *records = is_referral ? ldns_pkt_authority(response) : ldns_pkt_answer(response);
+	bool is_referral = !answer->is_authoritative;
+	const ldns_rr_list *records = is_referral ? answer->authority : answer->records;
 
 	/* An answer without the AA flag comes from a cache, and is not trusted. */
-	if (is_referral && ldns_pkt_ancount(response) > 0)
+	if (is_referral && ldns_pkt_ancount(answer->packet) > 0)
 		return DNS_CUT_UNKNOWN;
 	if (dns_find_record(records, child->name, LDNS_RR_TYPE_NS) == NULL)
 		return is_referral ? DNS_CUT_UNKNOWN : DNS_CUT_NONE;
-	dns_zone_read(child, records, ldns_pkt_additional(response), parent);
+	dns_zone_read(child, records, ldns_pkt_additional(answer->packet), parent);
 	if (!is_referral)
 		child->shared_parent = *from;
 	return child->server_count > 0 ? DNS_CUT_FOUND : DNS_CUT_UNKNOWN;
@@ -211,15 +197,14 @@ static enum dns_cut query_cut(struct dns_client *client, const struct dns_server
         const char *name, struct dns_zone *child)
 {
 	for (unsigned i = 0; i < server->address_count; i++) {
-		ldns_pkt *response =
+		DNS_ANSWER answer =
 		        dns_query_server(client, &server->addresses[i], DNS_TCP, name, LDNS_RR_TYPE_NS);
 		enum dns_cut cut;
 
-		if (response == NULL)
+		if (answer.source == DNS_NO_ANSWER)
 			continue;
 		zone_init(child, name);
-		cut = read_cut(response, &server->addresses[i], parent, child);
-		ldns_pkt_free(response);
+		cut = read_cut(&answer, &server->addresses[i], parent, child);
 		if (cut == DNS_CUT_UNKNOWN)
 			client->error = failure_reason(FAILURE_BAD_REFERRAL);
 		return cut;
@@ -255,7 +240,7 @@ struct root_query {
 	enum dns_transport transport;
 	const char *name;
 	struct dns_zone root;
-	ldns_pkt *responses[DNS_ZONE_SERVERS_MAX];
+	struct dns_answer answers[DNS_ZONE_SERVERS_MAX];
 	bool is_resolver[DNS_ZONE_SERVERS_MAX]; /* a resolver on the way answered instead */
 };
 
@@ -263,22 +248,22 @@ static void query_root_server(void *context, unsigned index)
 {
 	struct root_query *query = context;
 	struct dns_server *server = &query->root.servers[index];
+	struct dns_answer *answer = &query->answers[index];
 	struct dns_client client = *query->client;
-	ldns_pkt *response;
 
 	prefer_reachable(&client, server);
 	if (server->address_count == 0)
 		return;
 	client.rcode = LDNS_RCODE_NOERROR;
-	response =
+	*answer =
 	        dns_query_server(&client, server->addresses, query->transport, query->name, LDNS_RR_TYPE_NS);
 	/* No root server offers recursion, or refuses a query for a top-level domain. */
 	query->is_resolver[index] =
-	        response != NULL ? ldns_pkt_ra(response) : client.rcode == LDNS_RCODE_REFUSED;
+	        answer->source == DNS_FROM_NAME_SERVER
+	                ? ldns_pkt_ra(answer->packet)
+	                : answer->source == DNS_NO_ANSWER && client.rcode == LDNS_RCODE_REFUSED;
 	if (query->is_resolver[index])
-		ldns_pkt_free(response);
-	else
-		query->responses[index] = response;
+		dns_answer_fini(answer);
 }
 
 /*
@@ -297,15 +282,15 @@ static enum dns_cut query_root(
 		return DNS_CUT_UNKNOWN;
 	first = randombytes_uniform(query.root.server_count);
 	query_root_server(&query, first);
-	if (query.responses[first] == NULL && !query.is_resolver[first])
+	if (query.answers[first].source == DNS_NO_ANSWER && !query.is_resolver[first])
 		parallel_for(query.root.server_count, query_root_server, &query);
 	client->queries_left--;
 	for (unsigned i = 0; i < query.root.server_count; i++) {
-		if (query.responses[i] != NULL && cut == DNS_CUT_UNKNOWN) {
+		if (query.answers[i].source != DNS_NO_ANSWER && cut == DNS_CUT_UNKNOWN) {
 			zone_init(zone, name);
-			cut = read_cut(query.responses[i], query.root.servers[i].addresses, ".", zone);
+			cut = read_cut(&query.answers[i], query.root.servers[i].addresses, ".", zone);
 		}
-		ldns_pkt_free(query.responses[i]);
+		dns_answer_fini(&query.answers[i]);
 	}
 	if (client->ports[transport] == DNS_PORT_UNTESTED && blocking_now_ms() < client->deadline_ms)
 		client->ports[transport] = cut != DNS_CUT_UNKNOWN ? DNS_PORT_OPEN : DNS_PORT_BLOCKED;
@@ -329,12 +314,11 @@ static bool find_top_level_zone(struct dns_client *client, const char *label, st
 	if (cut != DNS_CUT_FOUND)
 		zone_init(zone, label);
 	if (cut == DNS_CUT_UNKNOWN) {
-		ldns_pkt *response = dns_query_resolver(client, label, LDNS_RR_TYPE_NS);
+		DNS_ANSWER answer = dns_query_resolver(client, label, LDNS_RR_TYPE_NS);
 
-		if (response == NULL)
+		if (answer.source == DNS_NO_ANSWER)
 			return false;
-		dns_zone_read(zone, ldns_pkt_answer(response), NULL, label);
-		ldns_pkt_free(response);
+		dns_zone_read(zone, answer.records, NULL, label);
 	}
 	if (zone->server_count == 0)
 		client->error = failure_reason(FAILURE_NO_NAME_SERVERS);
@@ -404,108 +388,80 @@ bool dns_zone_is_registry(const struct dns_zone *zone)
 	return false;
 }
 
-/* --- Records as the Internet sees them --- */
+/* NOLINTEND(misc-no-recursion) */
 
-ldns_pkt *dns_query_udp(
+/* --- Asking the name servers --- */
+
+struct dns_answer dns_query_udp(
         struct dns_client *client, const struct address *server, const char *name, ldns_rr_type type)
 {
 	if (client->ports[DNS_UDP] != DNS_PORT_BLOCKED) {
-		ldns_pkt *response = dns_query_server(client, server, DNS_UDP, name, type);
+		DNS_ANSWER answer = dns_query_server(client, server, DNS_UDP, name, type);
 		struct dns_zone unused;
 
-		if (client->ports[DNS_UDP] == DNS_PORT_UNTESTED &&
-		        (response == NULL || !ldns_pkt_aa(response)))
+		if (client->ports[DNS_UDP] == DNS_PORT_UNTESTED && !answer.is_authoritative)
 			query_root(client, DNS_UDP, ".", &unused);
 		if (client->ports[DNS_UDP] != DNS_PORT_BLOCKED)
-			return response;
-		ldns_pkt_free(response);
+			return dns_answer_take(&answer);
 	}
 	return dns_query_server(client, server, DNS_TCP, name, type);
 }
 
-ldns_pkt *dns_query_authority(
-        struct dns_client *client, const struct dns_server *server, const char *name, ldns_rr_type type)
+struct dns_answer dns_ask_server(struct dns_client *client, const struct dns_server *server,
+        enum dns_transport transport, const char *name, ldns_rr_type type)
 {
-	for (unsigned i = 0; i < server->address_count; i++) {
-		ldns_pkt *response = dns_query_server(client, &server->addresses[i], DNS_TCP, name, type);
+	bool is_udp = transport == DNS_UDP;
+	struct reason first_error = client->error;
 
-		if (response == NULL)
+	for (unsigned i = 0; i < (is_udp ? UDP_ATTEMPTS : 1) * server->address_count; i++) {
+		const struct address *address = &server->addresses[i % server->address_count];
+		DNS_ANSWER answer = is_udp ? dns_query_udp(client, address, name, type)
+		                           : dns_query_server(client, address, DNS_TCP, name, type);
+		bool has_responded = answer.source != DNS_NO_ANSWER;
+
+		if (answer.is_authoritative || (has_responded && !is_udp && type == LDNS_RR_TYPE_NS))
+			return dns_answer_take(&answer);
+		/* Report the error of the first address, which is IPv4: many machines have no IPv6 route, and
+		 * that error would hide the real one. */
+		if (i == 0)
+			first_error =
+			        has_responded ? failure_reason(FAILURE_NOT_AUTHORITATIVE) : client->error;
+	}
+	client->error = first_error;
+	return dns_answer_of(NULL, DNS_NO_ANSWER);
+}
+
+struct dns_answer dns_ask_zone(struct dns_client *client, struct dns_zone *zone, enum dns_transport transport,
+        const char *name, ldns_rr_type type)
+{
+	struct dns_answer answer = {.source = DNS_NO_ANSWER};
+
+	for (unsigned i = 0; i < zone->server_count && answer.source == DNS_NO_ANSWER; i++)
+		answer = dns_ask_server(client, dns_zone_server(client, zone, i), transport, name, type);
+	return answer;
+}
+
+void dns_add_own_ns_set(struct dns_client client, struct dns_zone *zone)
+{
+	DNS_ANSWER answer = dns_ask_zone(&client, zone, DNS_UDP, zone->name, LDNS_RR_TYPE_NS);
+	struct dns_zone own;
+
+	if (answer.source == DNS_NO_ANSWER)
+		return;
+	zone_init(&own, zone->name);
+	dns_zone_read(&own, answer.records, ldns_pkt_additional(answer.packet), own.name);
+	for (unsigned i = 0; i < own.server_count && zone->server_count < DNS_ZONE_SERVERS_MAX; i++) {
+		bool is_known = false;
+
+		for (unsigned k = 0; k < zone->server_count; k++)
+			is_known |= strcmp(zone->servers[k].name, own.servers[i].name) == 0;
+		if (is_known)
 			continue;
-		if (ldns_pkt_aa(response) || type == LDNS_RR_TYPE_NS)
-			return response;
-		client->error = failure_reason(FAILURE_NOT_AUTHORITATIVE);
-		ldns_pkt_free(response);
+		if (!own.servers[i].is_resolved)
+			own.servers[i] = dns_find_host(&client, own.servers[i].name);
+		zone->servers[zone->server_count++] = own.servers[i];
 	}
-	return NULL;
 }
-
-ldns_pkt *dns_query_zone(
-        struct dns_client *client, struct dns_zone *zone, const char *name, ldns_rr_type type)
-{
-	ldns_pkt *response = NULL;
-
-	for (unsigned i = 0; i < zone->server_count && response == NULL; i++)
-		response = dns_query_authority(client, dns_zone_server(client, zone, i), name, type);
-	return response;
-}
-
-/* Returns the first authoritative response from the zone containing `name`, or NULL. */
-static ldns_pkt *query_authoritative(struct dns_client *client, const char *name, ldns_rr_type type)
-{
-	struct dns_zone zone;
-
-	return dns_find_zone(client, name, &zone) ? dns_query_zone(client, &zone, name, type) : NULL;
-}
-
-/* Like query_authoritative(), but follows CNAME records into other zones, as a resolver does. */
-static ldns_pkt *query_following_cnames(
-        struct dns_client *client, const char *name, ldns_rr_type type, unsigned aliases_left)
-{
-	ldns_pkt *response = query_authoritative(client, name, type), *final = NULL;
-	char target[DNS_NAME_SIZE];
-	const ldns_rr *alias;
-
-	if (response == NULL)
-		return NULL;
-	alias = dns_find_record(ldns_pkt_answer(response), name, LDNS_RR_TYPE_CNAME);
-	if (alias == NULL)
-		return response;
-	if (aliases_left > 0 && dns_name_text(ldns_rr_rdf(alias, 0), target) && dns_name_is_host(target))
-		final = query_following_cnames(client, target, type, aliases_left - 1);
-	if (final != NULL) {
-		ldns_rr *copy = ldns_rr_clone(alias);
-
-		MEMORY(copy != NULL && ldns_pkt_push_rr(final, LDNS_SECTION_ANSWER, copy));
-	}
-	ldns_pkt_free(response);
-	return final;
-}
-
-ldns_pkt *dns_query_uncached(struct dns_client *client, const char *name, ldns_rr_type type)
-{
-	return query_following_cnames(client, name, type, ALIASES_MAX);
-}
-
-ldns_pkt *dns_query_public(struct dns_client *client, const char *name, ldns_rr_type type)
-{
-	ldns_pkt *local, *public;
-
-	if (client->resolver_count == 0)
-		return query_following_cnames(client, name, type, ALIASES_MAX);
-	local = dns_query_resolver(client, name, type);
-	/* A resolver sets AA only for local data. */
-	if (local == NULL || !ldns_pkt_aa(local))
-		return local;
-	public = query_following_cnames(client, name, type, ALIASES_MAX);
-	if (public == NULL || ldns_pkt_get_rcode(public) != LDNS_RCODE_NOERROR) {
-		ldns_pkt_free(public);
-		return local;
-	}
-	ldns_pkt_free(local);
-	return public;
-}
-
-/* NOLINTEND(misc-no-recursion) */
 
 bool dns_matches_wildcard(struct dns_client *client, const char *name)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/jobs/dns/client.h"
+#include "agent/dns/client.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -32,7 +32,33 @@ enum {
 	SOA_SERIAL_FIELD = 2,
 };
 
-/* --- Records --- */
+/* --- Answers and records --- */
+
+struct dns_answer dns_answer_of(ldns_pkt *packet, enum dns_source source)
+{
+	if (packet == NULL)
+		return (struct dns_answer){.source = DNS_NO_ANSWER};
+	return (struct dns_answer){.packet = packet,
+	        .records = ldns_pkt_answer(packet),
+	        .authority = ldns_pkt_authority(packet),
+	        .source = source,
+	        .is_authoritative = ldns_pkt_aa(packet),
+	        .is_missing = ldns_pkt_get_rcode(packet) == LDNS_RCODE_NXDOMAIN,
+	        .is_signed = source == DNS_FROM_RESOLVER && ldns_pkt_ad(packet)};
+}
+
+struct dns_answer dns_answer_take(struct dns_answer *answer)
+{
+	struct dns_answer taken = *answer;
+
+	*answer = dns_answer_of(NULL, DNS_NO_ANSWER);
+	return taken;
+}
+
+void dns_answer_fini(struct dns_answer *answer)
+{
+	ldns_pkt_free(dns_answer_take(answer).packet);
+}
 
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE])
 {
@@ -82,23 +108,21 @@ bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type)
 
 const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type)
 {
-	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
-		if (dns_record_is(ldns_rr_list_rr(records, i), owner, type))
-			return ldns_rr_list_rr(records, i);
-	}
+	DNS_FOR_EACH(record, records, owner, type)
+		return record;
 	return NULL;
 }
 
-static bool address_of_rdf(const ldns_rdf *rdf, struct address *out)
+void dns_read_addresses(const ldns_rr_list *records, const char *owner, ldns_rr_type type,
+        struct address *list, unsigned *count, unsigned max)
 {
-	return rdf != NULL && address_decode(ldns_rdf_data(rdf), ldns_rdf_size(rdf), out) == RESULT_OK;
-}
+	DNS_FOR_EACH(record, records, owner, type) {
+		const ldns_rdf *rdf = ldns_rr_rdf(record, 0);
 
-bool dns_record_address(const ldns_rr *record, struct address *out)
-{
-	if (!dns_record_is(record, NULL, LDNS_RR_TYPE_A) && !dns_record_is(record, NULL, LDNS_RR_TYPE_AAAA))
-		return false;
-	return address_of_rdf(ldns_rr_rdf(record, 0), out);
+		if (*count < max && rdf != NULL &&
+		        address_decode(ldns_rdf_data(rdf), ldns_rdf_size(rdf), &list[*count]) == RESULT_OK)
+			++*count;
+	}
 }
 
 char *dns_record_text(const ldns_rr *record)
@@ -117,14 +141,11 @@ char *dns_record_text(const ldns_rr *record)
 	return buffer_take_text(&text);
 }
 
-bool dns_soa_serial(const ldns_pkt *response, const char *zone, uint32_t *serial)
+bool dns_soa_serial(const struct dns_answer *answer, const char *zone, uint32_t *serial)
 {
-	const ldns_rr *soa;
+	const ldns_rr *soa = dns_find_record(answer->records, zone, LDNS_RR_TYPE_SOA);
 
-	if (response == NULL || !ldns_pkt_aa(response))
-		return false;
-	soa = dns_find_record(ldns_pkt_answer(response), zone, LDNS_RR_TYPE_SOA);
-	if (soa == NULL || ldns_rr_rdf(soa, SOA_SERIAL_FIELD) == NULL)
+	if (!answer->is_authoritative || soa == NULL || ldns_rr_rdf(soa, SOA_SERIAL_FIELD) == NULL)
 		return false;
 	*serial = ldns_rdf2native_int32(ldns_rr_rdf(soa, SOA_SERIAL_FIELD));
 	return true;
@@ -454,7 +475,7 @@ bool dns_client_start(
 	return false;
 }
 
-ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
+struct dns_answer dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
 
@@ -464,7 +485,7 @@ ldns_pkt *dns_query_resolver(struct dns_client *client, const char *name, ldns_r
 		response = drop_if_error(client, query_server(client, resolver, DNS_UDP, query));
 	}
 	ldns_pkt_free(query);
-	return response;
+	return dns_answer_of(response, DNS_FROM_RESOLVER);
 }
 
 /* Sends the same query as Postfix's dnssec_probe. */
@@ -546,31 +567,22 @@ bool dns_needs_resolver(const struct dns_client *client)
 	return client->ports[DNS_TCP] == DNS_PORT_BLOCKED && may_use_cache(client);
 }
 
-/* Queries the resolver instead of an unreachable server. Sets that server's flags, which callers require. */
-static ldns_pkt *query_resolver_instead(struct dns_client *client, const char *name, ldns_rr_type type)
+/* Queries the resolver instead of an unreachable server. */
+static struct dns_answer query_resolver_instead(
+        struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *response = dns_query_resolver(client, name, type);
+	struct dns_answer answer = dns_query_resolver(client, name, type);
 
-	if (response == NULL)
-		return NULL;
 	/* A resolver sets AA only for local data, which says nothing about what senders see. */
-	if (ldns_pkt_aa(response) && dns_needs_resolver(client)) {
+	if (answer.is_authoritative && dns_needs_resolver(client)) {
 		client->error = failure_reason(FAILURE_PORT_53_BLOCKED);
-		ldns_pkt_free(response);
-		return NULL;
+		dns_answer_fini(&answer);
 	}
-	ldns_pkt_set_aa(response, true);
-	ldns_pkt_set_ra(response, false);
-	ldns_pkt_set_rd(response, true);
-	return response;
+	answer.is_authoritative = answer.source != DNS_NO_ANSWER;
+	return answer;
 }
 
-bool dns_is_from_resolver(const ldns_pkt *response)
-{
-	return ldns_pkt_rd(response); /* a name server copies this flag from our query, which lacks it */
-}
-
-ldns_pkt *dns_query_server(struct dns_client *client, const struct address *server,
+struct dns_answer dns_query_server(struct dns_client *client, const struct address *server,
         enum dns_transport transport, const char *name, ldns_rr_type type)
 {
 	struct address addresses[SERVER_TRIES_MAX];
@@ -578,23 +590,23 @@ ldns_pkt *dns_query_server(struct dns_client *client, const struct address *serv
 	ldns_pkt *query, *response = NULL;
 
 	if (!may_query(client, server))
-		return NULL;
+		return dns_answer_of(NULL, DNS_NO_ANSWER);
 	if (dns_needs_resolver(client) || dns_has_no_ipv4_route(client, server))
 		return query_resolver_instead(client, name, type);
 	query = create_query(client, name, type, false);
 	for (unsigned i = 0; i < count && response == NULL; i++)
 		response = query_server(client, &addresses[i], transport, query);
 	ldns_pkt_free(query);
-	return drop_if_error(client, response);
+	return dns_answer_of(drop_if_error(client, response), DNS_FROM_NAME_SERVER);
 }
 
-ldns_pkt *dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
+struct dns_answer dns_query_loopback(struct dns_client *client, const char *name, ldns_rr_type type)
 {
 	ldns_pkt *query = create_query(client, name, type, false);
 	ldns_pkt *response = query_server(client, &loopback_address, DNS_UDP, query);
 
 	ldns_pkt_free(query);
-	return drop_if_error(client, response);
+	return dns_answer_of(drop_if_error(client, response), DNS_FROM_NAME_SERVER);
 }
 
 /* Receives the messages of a transfer, which begins and ends with the SOA record (RFC 5936 2.2). */

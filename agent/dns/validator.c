@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "agent/jobs/dns/validator.h"
+#include "agent/dns/validator.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -14,17 +14,11 @@
 /* Returns true if the resolver's response, positive or negative, includes an RRSIG. */
 static bool is_answered_with_signature(struct dns_client client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *response;
-	bool has_signature;
-
 	client.wants_dnssec = true;
-	response = dns_query_resolver(&client, name, type);
-	if (response == NULL)
-		return false;
-	has_signature = dns_find_record(ldns_pkt_answer(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL ||
-	                dns_find_record(ldns_pkt_authority(response), NULL, LDNS_RR_TYPE_RRSIG) != NULL;
-	ldns_pkt_free(response);
-	return has_signature;
+	DNS_ANSWER answer = dns_query_resolver(&client, name, type);
+
+	return dns_find_record(answer.records, NULL, LDNS_RR_TYPE_RRSIG) != NULL ||
+	       dns_find_record(answer.authority, NULL, LDNS_RR_TYPE_RRSIG) != NULL;
 }
 
 /*
@@ -125,43 +119,40 @@ static struct lookup resolve(const struct dns_validator *validator, const char *
 	return lookup;
 }
 
-static enum dns_security fail(
-        struct dns_validator *validator, enum dns_security security, struct reason reason)
+static struct dns_answer fail(struct dns_validator *validator, struct reason reason)
 {
 	validator->reason = reason;
-	return security;
+	return dns_answer_of(NULL, DNS_NO_ANSWER);
 }
 
-static enum dns_security read_result(
-        struct dns_validator *validator, const struct ub_result *result, ldns_pkt **response)
+static struct dns_answer read_result(struct dns_validator *validator, const struct ub_result *result)
 {
 	if (result->bogus)
-		return fail(validator, DNS_BOGUS,
-		        text_reason(result->why_bogus != NULL ? result->why_bogus : "bogus"));
+		return fail(validator, text_reason(result->why_bogus != NULL ? result->why_bogus : "bogus"));
 	if (result->rcode != LDNS_RCODE_NOERROR && result->rcode != LDNS_RCODE_NXDOMAIN)
-		return fail(validator, DNS_INDETERMINATE, text_reason("SERVFAIL"));
-	*response = dns_parse_message(bytes_of(result->answer_packet, (size_t)result->answer_len));
-	if (*response == NULL)
-		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_BAD_RESPONSE));
-	return result->secure ? DNS_SECURE : DNS_INSECURE;
+		return fail(validator, text_reason("SERVFAIL"));
+	struct dns_answer answer =
+	        dns_answer_of(dns_parse_message(bytes_of(result->answer_packet, (size_t)result->answer_len)),
+	                DNS_FROM_RESOLVER);
+
+	answer.is_signed = result->secure;
+	return answer.packet != NULL ? answer : fail(validator, failure_reason(FAILURE_BAD_RESPONSE));
 }
 
-enum dns_security dns_validate(
-        struct dns_validator *validator, const char *name, ldns_rr_type type, ldns_pkt **response)
+struct dns_answer dns_validate(struct dns_validator *validator, const char *name, ldns_rr_type type)
 {
-	enum dns_security security;
+	struct dns_answer answer;
 	struct lookup lookup;
 
-	*response = NULL;
 	if (access(DNS_ROOT_KEY_PATH, R_OK) != 0)
-		return fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_NO_ROOT_KEY));
+		return fail(validator, failure_reason(FAILURE_NO_ROOT_KEY));
 	lookup = resolve(validator, name, type);
 	if (lookup.error != UB_NOERROR)
-		security = fail(validator, DNS_INDETERMINATE, text_reason(ub_strerror(lookup.error)));
+		answer = fail(validator, text_reason(ub_strerror(lookup.error)));
 	else if (!lookup.is_done)
-		security = fail(validator, DNS_INDETERMINATE, failure_reason(FAILURE_TIMEOUT));
+		answer = fail(validator, failure_reason(FAILURE_TIMEOUT));
 	else
-		security = read_result(validator, lookup.result, response);
+		answer = read_result(validator, lookup.result);
 	ub_resolve_free(lookup.result);
-	return security;
+	return answer;
 }
