@@ -2,6 +2,7 @@
 #include "proto/util/buffer.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -17,11 +18,13 @@ void buffer_fini(struct buffer *buffer)
 /* Reserves `length` more bytes plus a NUL. Returns false on a new or earlier error. */
 static bool extend(struct buffer *buffer, size_t length)
 {
-	if (length > buffer->max - buffer->length)
+	size_t total;
+
+	if (ckd_add(&total, buffer->length, length) || total > buffer->max)
 		buffer->error = RESULT_TOO_LARGE;
 	if (buffer->error != RESULT_OK)
 		return false;
-	array_reserve(&buffer->data, &buffer->capacity, buffer->length + length + 1);
+	array_reserve(&buffer->data, &buffer->capacity, total + 1);
 	return true;
 }
 

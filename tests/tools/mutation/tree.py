@@ -42,10 +42,9 @@ def copy_tree():
         if not (copy.exists() and copy.read_bytes() == original.read_bytes()):
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(original, copy)
-    if not (BUILD / "build.ninja").exists():
-        setup = run("meson", "setup", "-Doptimization=1", "-Ddebug=false", BUILD, SOURCE)
-        if setup.returncode != 0:
-            sys.exit(setup.stdout[-2000:])
+    setup = run("dev/configure", BUILD, SOURCE, "-Doptimization=1", "-Ddebug=false")
+    if setup.returncode != 0:
+        sys.exit(setup.stdout[-2000:])
     build("build.ninja")
 
 
