@@ -78,9 +78,7 @@ static enum exit_status write_config(const struct cli *cli, int directory, const
 
 	for (unsigned file = CONFIG_FILE_COUNT; file-- > 0;) {
 		const char *name = config_file_names[file];
-		struct stat status;
-		bool is_needed = fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 ||
-		                 (file == FILE_CONF && is_repeated);
+		bool is_needed = file_is_missing(directory, name) || (file == FILE_CONF && is_repeated);
 
 		if (is_needed && !file_replace(directory, name, texts[file], FILE_ACCESS(0644)))
 			return fail_file(path_join(cli->paths.etc, name).text);

@@ -55,6 +55,8 @@ bool tls_key_create(int directory, gid_t group)
 
 	if (fstatat(directory, TLS_KEY_FILE, &status, 0) == 0)
 		return true;
+	if (!file_is_missing(directory, TLS_KEY_FILE))
+		return false;
 	BIO *pem = BIO_new(BIO_s_secmem());
 
 	if (pem != NULL && generate(pem) && BIO_get_mem_data(pem, &text) > 0)

@@ -100,7 +100,7 @@ enum config_source config_load_effective(
 
 bool config_has_relay_queue(const struct paths *paths)
 {
-	return access(paths->relay_queue, F_OK) == 0 || errno != ENOENT;
+	return !file_is_missing(AT_FDCWD, paths->relay_queue);
 }
 
 bool config_has_asked_for_port25(const struct paths *paths)

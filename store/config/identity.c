@@ -39,6 +39,8 @@ bool identity_create(int directory, gid_t group)
 
 	if (fstatat(directory, IDENTITY_FILE, &status, 0) == 0)
 		return true;
+	if (!file_is_missing(directory, IDENTITY_FILE))
+		return false;
 	randombytes_buf(seed, sizeof seed);
 	sodium_bin2hex(text, sizeof text, seed, sizeof seed);
 	text[SEED_DIGITS] = '\n';

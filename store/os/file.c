@@ -153,6 +153,13 @@ bool file_overwrite(int directory, const char *name, const char *text)
 	return is_done;
 }
 
+bool file_is_missing(int directory, const char *name)
+{
+	struct stat status;
+
+	return fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
 uint64_t file_stamp(const char *path)
 {
 	enum { NS_PER_S = 1000000000 };

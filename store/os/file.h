@@ -33,6 +33,12 @@ struct file_access {
 /* Like file_read() for a file in an open directory, but refuses a symbolic link (ELOOP). */
 [[nodiscard]] char *file_read_at(int directory, const char *name);
 
+/*
+ * Returns true only if there is certainly no such entry in an open directory, or AT_FDCWD. A dangling
+ * symbolic link is not missing, nor is a file that cannot be examined: either may hold something.
+ */
+bool file_is_missing(int directory, const char *name);
+
 /* Appends the rest of a blocking descriptor to `out`. At its size limit, stops and sets only `out->error`. */
 [[nodiscard]] bool file_read_all(int fd, struct buffer *out);
 

@@ -163,6 +163,15 @@ def test_init_creates_tls_key_only_if_missing(server):
     assert (server.read("key"), server.read("tls.pem")) == (key, tls_key)
 
 
+@pytest.mark.parametrize("name", ["key", "tls.pem"])
+def test_init_keeps_a_key_that_it_cannot_read(server, name):
+    """The key is on a volume that is not mounted."""
+    (server.etc / name).unlink()
+    (server.etc / name).symlink_to(server.prefix / "volume" / name)
+    server.fails("--net", NET, "init", "--yes", "--name", "luz", "--vpn-address", "10.66.0.21")
+    assert (server.etc / name).is_symlink()
+
+
 def test_init_never_replaces_a_key(server):
     key = server.read("key")
     assert "is already set up" in server.refuses("init", "--yes")

@@ -126,6 +126,14 @@ def test_member_name_expands_to_its_valid_routed_domains(server, daemon, driver)
     assert driver() == [("retry", "a.example", "b.example"), ("release", "fails.example")]
 
 
+def test_an_unreadable_list_of_friends_is_not_an_unknown_name(server, daemon):
+    daemon.answer_to("find", [])
+    (server.etc / "friends").unlink()
+    (server.etc / "friends").mkdir()
+    output = server.fails("queue", "flush", "ana")
+    assert "friends" in output and "no member matches" not in output, output
+
+
 def test_accepts_a_unicode_domain(server, driver):
     server.ok("queue", "hold", "ñandú。example")
     assert driver() == [("hold", "xn--and-6ma2c.example")]
