@@ -100,6 +100,20 @@ struct bytes dsn_find_report(struct bytes message)
 	return report;
 }
 
+struct bytes dsn_find_returned(struct bytes message)
+{
+	struct bytes report = dsn_find_report(message);
+
+	if (report.data == nullptr)
+		return report;
+	size_t used = (size_t)(report.data - message.data) + report.length;
+	struct bytes rest = bytes_of(message.data + used, message.length - used);
+
+	while (command_take_word(&rest, '\n').length > 0)
+		continue; /* the boundary and the part's own header */
+	return rest;
+}
+
 struct bytes dsn_queue_id(struct bytes report)
 {
 	while (report.length > 0) {

@@ -19,6 +19,9 @@ struct dsn_failure {
 /* Returns the delivery-status part of `message`, whose lines end in LF. It is empty if there is none. */
 struct bytes dsn_find_report(struct bytes message);
 
+/* Returns the failed message, or just its header, which follows the report in `message`. May be empty. */
+struct bytes dsn_find_returned(struct bytes message);
+
 /* Returns the ID that the failed message had in the exit's queue, or nothing. It is not sanitized. */
 struct bytes dsn_queue_id(struct bytes report);
 

@@ -386,6 +386,27 @@ def test_quarantine_notice_goes_to_the_postmaster(job):
     assert message["To"] == "postmaster@ana.test" and "meshctl quarantine list" in message.get_content()
 
 
+@pytest.mark.parametrize(
+    "name, fields",
+    [
+        ("alert", {"subjects": ["ana.test"], "kind": "resolved", "wants_local_copy": True}),
+        ("quarantine-notice", {"domains": ["ana.test"]}),
+    ],
+)
+@pytest.mark.parametrize(
+    "reply, sender",
+    [("250 Ok", "postmaster@ana.test"), ("553 5.7.1 Log in first", ""), ("450 4.7.1 Log in first", "")],
+)
+def test_mail_for_postmaster_is_from_postmaster_if_allowed(job, exit_eva, name, fields, reply, sender):
+    """SPEC 9.11"""
+    received, commands = [], []
+    with serving(scripted({"MAIL FROM:<postmaster@": reply}, received, commands), "127.0.0.1", 3):
+        job(name, **fields)
+    (message,) = (email.message_from_bytes(each) for each in received)
+    assert [each for each in commands if each.startswith("MAIL")][-1].split()[1] == f"FROM:<{sender}>"
+    assert message["From"].startswith(f"meshd <{sender or 'meshd@'}")
+
+
 def test_ingress_status_detects_listener(job):
     with socket.create_server((LOCAL, 2525)):
         assert job("ingress-status")["has_listener"]

@@ -8,6 +8,7 @@ server that requires an SPF pass. tests/simulation/fault_pairs.c tries many more
 import contextlib
 import email
 import email.policy
+import json
 import threading
 
 import pytest
@@ -154,6 +155,39 @@ def test_a_forgotten_domain_alerts_at_the_home(community):
     assert SHOP not in alert and "?" not in alert
     community.run("luz", f"meshctl domain add {SHOP} && meshctl domain remove {SHOP}")
     wait_until_quiet(community)
+
+
+def test_mail_for_a_forwarded_postmaster_arrives_and_raises_nothing_if_it_fails(community):
+    """SPEC 9.11"""
+    luz = community["luz"]
+    aliases = luz.read("/etc/aliases")
+    alert = {"kind": "resolved", "subjects": ["forwarded"], "wants_local_copy": True}
+
+    def run_job(name, request):
+        luz.run("meshd", "--net", NET, "--job", name, input=json.dumps(request))
+
+    def forward_to(addresses):
+        luz.sh(f"echo 'postmaster: {addresses}' >/etc/aliases; newaliases")
+
+    def bounces():
+        return [text for text in postmaster_mail(community) if "MAILER-DAEMON@exit.invalid" in text]
+
+    forward_to(EXTERNAL_SENDER)
+    run_job("alert", alert)
+    run_job("quarantine-notice", {"domains": [LUZ]})
+    for words in ("[RESOLVED forwarded]", "meshctl quarantine list"):
+        wait_until(f"{words!r} passes SPF", lambda: words in str(operator_mail(community)), SECONDS)
+
+    forward_to(f"marta, {EXTERNAL_SENDER}")
+    community.external.sh("postconf -e smtpd_data_restrictions=reject; systemctl reload postfix")
+    for _ in range(3):
+        run_job("alert", alert)
+    wait_until("all three bounce", lambda: len(bounces()) == 3, SECONDS)
+    assert not alert_causes(community)
+    assert community.status("luz")["outbound"]["recent_bounces"]["count"] == 0
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
+    luz.write("/etc/aliases", aliases)
+    luz.sh("newaliases; postsuper -d ALL")
 
 
 def test_an_exit_without_a_resolver_is_bypassed_and_alerts(community):

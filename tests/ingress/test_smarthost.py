@@ -264,10 +264,10 @@ def test_only_a_rejected_address_or_message_is_final(home, ana):
 
 
 def test_a_deferred_alert_is_not_counted(home, ana):
-    """An alert that the postmaster forwards keeps its null sender."""
+    """SPEC 9.11: a forwarded alert is from postmaster or the null sender. Other forwards do count."""
     ana.replies = {"RCPT": "450 Limit"}
     client = log_in()
-    for sender in ("", "", "", "luz@luz.test"):
+    for sender in ("", "postmaster@luz.test", "luz@luz.test", "postmaster@far.test"):
         assert [client.mail(sender)[0], client.rcpt("a@out.test")[0] // 100, client.rset()[0]] == [
             250,
             4,
@@ -276,7 +276,7 @@ def test_a_deferred_alert_is_not_counted(home, ana):
     ana.replies = {"greeting": rig.HANG_UP}
     client.quit()
     assert send()[0] == 451
-    assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 1
+    assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 2
 
 
 @pytest.mark.parametrize("lines", [1, 20000])

@@ -166,7 +166,10 @@ class TestPostfixQueue:
         assert (stats["deferral"], stats["count"], stats["oldest_s"]) == ("connection", 3, 1)
         assert (home["stuck"]["times_s"], home["others"]["times_s"]) == ([1, 2], [3, 4])
 
-    @pytest.mark.parametrize("sender, count", [("MAILER-DAEMON", 0), ("a@far.test", 1)])
+    @pytest.mark.parametrize(
+        "sender, count",
+        [("MAILER-DAEMON", 0), ("postmaster@luz.test", 0), ("postmaster@far.test", 1), ("a@luz.test", 1)],
+    )
     def test_a_stuck_alert_is_not_stuck_mail(self, read, sender, count):
         to = {"address": "postmaster@luz.test", "delay_reason": "maildir delivery failed: over quota"}
         home = read(json.dumps({**self.queued_at(1), "sender": sender, "recipients": [to]}), "home")
@@ -177,6 +180,9 @@ class TestPostfixQueue:
         [
             ("MAILER-DAEMON", "4.0.0 Exit vps: 450 Limit", []),
             ("MAILER-DAEMON", "4.4.1 Exit vps: timeout", [(1, 1)]),
+            ("postmaster@luz.test", "4.0.0 Exit vps: 450 Limit", []),
+            ("postmaster@luz.test", "4.4.1 Exit vps: timeout", [(1, 1)]),
+            ("postmaster@far.test", "4.0.0 Exit vps: 450 Limit", [(1, 0)]),
             ("a@luz.test", "4.0.0 Exit vps: 450 Limit", [(1, 0)]),
         ],
     )

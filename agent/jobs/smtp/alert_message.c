@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "proto/outbound/own_alerts.h"
 #include "store/codec/unicode.h"
 
 enum {
@@ -89,9 +90,9 @@ char *alert_message_format(const struct alert_message *alert, bool allows_8bit)
 
 	message_put_date(&w, alert->date);
 	if (alert->from != NULL)
-		buffer_append_texts(&w, "From: meshd <", alert->from, ">\r\n");
+		buffer_append_texts(&w, ALERT_FROM_PREFIX, alert->from, ">\r\n");
 	else
-		buffer_append_texts(&w, "From: meshd <meshd@", alert->host, ">\r\n");
+		buffer_append_texts(&w, ALERT_FROM_PREFIX "meshd@", alert->host, ">\r\n");
 	buffer_append_texts(&w, "To: ", alert->to, "\r\n");
 	put_subject(&w, alert->subject);
 	buffer_append_texts(&w, "Message-ID: <", alert->id, "@", alert->host, ">\r\n");

@@ -8,6 +8,7 @@
 
 #include "proto/outbound/bounces.h"
 #include "proto/outbound/exit_selection.h"
+#include "proto/outbound/own_alerts.h"
 
 enum { NOW_S = 1800000000, DAY_S = 86400 };
 
@@ -43,6 +44,27 @@ static void reads_only_failures_from_the_status_part(void **state)
 	assert_true(dsn_next_failure(&report, &failure) && !failure.is_routine);
 	assert_string_equal(failure.recipient, "c@big.test");
 	assert_false(dsn_next_failure(&report, &failure));
+}
+
+static bool returns_alert(const char *returned)
+{
+	char bounce[512];
+
+	snprintf(bounce, sizeof bounce,
+	        "From: <MAILER-DAEMON@exit.invalid>\n\n--b\nContent-Type: message/delivery-status\n\n"
+	        "Action: failed\n\n--b\nContent-Type: message/rfc822\n\n%s\n--b--\n",
+	        returned);
+	return own_alerts_match_header(dsn_find_returned(text_bytes(bounce)));
+}
+
+/* SPEC 9.11 */
+static void recognizes_a_bounced_alert_by_its_header(void **state)
+{
+	(void)state;
+	assert_true(returns_alert("Received: by friend\nFrom: meshd <postmaster@luz.test>\n\nText\n"));
+	assert_false(returns_alert("From: <postmaster@luz.test>\n\nFrom: meshd <postmaster@luz.test>\n"));
+	assert_false(returns_alert(""));
+	assert_false(own_alerts_match_header(dsn_find_returned(text_bytes("From: meshd <a@b.test>\n"))));
 }
 
 static void counts_only_notifications_that_an_exit_wrote(void **state)
@@ -166,9 +188,9 @@ static void the_wording_of_a_reply_shows_who_is_at_fault(void **state)
 	assert_false(is_routine("5.0.0", "550 Administrative prohibition"));
 }
 
-UNIT_MAIN(T(reads_only_failures_from_the_status_part), T(counts_only_notifications_that_an_exit_wrote),
-        T(warns_from_the_third_bounce_for_three_days), T(mistyped_addresses_never_warn),
-        T(only_a_retry_to_the_same_domain_ends_a_series),
+UNIT_MAIN(T(recognizes_a_bounced_alert_by_its_header), T(reads_only_failures_from_the_status_part),
+        T(counts_only_notifications_that_an_exit_wrote), T(warns_from_the_third_bounce_for_three_days),
+        T(mistyped_addresses_never_warn), T(only_a_retry_to_the_same_domain_ends_a_series),
         T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days),
         T(a_mistyped_retry_does_not_clear_the_warning), T(tells_a_null_mx_from_a_rejected_sender),
         T(the_wording_of_a_reply_shows_who_is_at_fault))
