@@ -4,11 +4,14 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <unicase.h>
 #include <unistd.h>
 
 #include "proto/smtp/envelope.h"
+#include "proto/types/recipient_list.h"
 #include "store/codec/route_lines.h"
 
 enum { PATTERN_SIZE = MAILBOX_SIZE + DOMAIN_LENGTH_MAX + sizeof "\n@\n" };
@@ -32,18 +35,60 @@ static bool has_address(struct bytes table, const char *local_part, size_t lengt
 	return find(table, pattern).data != NULL;
 }
 
-/* Applies the matching rules of SPEC 8.10. We do not know the home's delimiter, so we try them all. */
-static bool is_listed(struct bytes table, const char *local_part, const char *domain)
+/* Like find(), for a statement in the list of `domain`. */
+static struct bytes find_statement(struct bytes table, const char *domain, const char *statement)
 {
-	size_t length = strlen(local_part);
+	char pattern[PATTERN_SIZE];
 
-	if (local_part_check(local_part, length) != RESULT_OK)
-		return true;
-	for (size_t end = 1; end <= length; end++) {
-		if (!isalnum((unsigned char)local_part[end]) && has_address(table, local_part, end, domain))
+	snprintf(pattern, sizeof pattern, "\n%s%s", domain, statement);
+	return find(table, pattern);
+}
+
+/* `stated` has null data if the list does not state the server's delimiters. */
+static bool may_be_delimiter(struct bytes stated, char c)
+{
+	return stated.data != nullptr ? memchr(stated.data, c, stated.length) != nullptr
+	                              : !isalnum((unsigned char)c);
+}
+
+/* Returns true if `name` is in the list, with or without an extension. */
+static bool has_name(struct bytes table, const char *name, size_t length, const char *domain)
+{
+	struct bytes delimiters = find_statement(table, domain, LIST_DELIMITERS);
+
+	if (delimiters.data != nullptr) {
+		struct bytes rest = delimiters;
+
+		delimiters.length = line_take(&rest).length;
+	}
+	for (size_t end = 1; end <= length && end <= LOCAL_PART_MAX; end++) {
+		if ((end == length || may_be_delimiter(delimiters, name[end])) &&
+		        has_address(table, name, end, domain))
 			return true;
 	}
 	return false;
+}
+
+/* Applies the matching rules of SPEC 8.10. */
+static bool is_listed(struct bytes table, const char *local_part, const char *domain)
+{
+	struct bytes name = text_bytes(local_part);
+	uint8_t buffer[MAILBOX_SIZE];
+	size_t length = sizeof buffer;
+
+	if (local_part_check(local_part, name.length) == RESULT_OK)
+		return has_name(table, local_part, name.length, domain);
+	if (find_statement(table, domain, LIST_COMPLETE "\n").data == nullptr)
+		return true;
+	/* This may be another spelling of a listed name: Postfix finds gauss under both "gauss" and gauß. */
+	if (name.length > 2 && name.data[0] == '"' && name.data[name.length - 1] == '"')
+		name = bytes_of(name.data + 1, name.length - 2);
+	uint8_t *folded = u8_casefold(name.data, name.length, nullptr, nullptr, buffer, &length);
+	bool is_found = folded == nullptr || has_name(table, (const char *)folded, length, domain);
+
+	if (folded != buffer)
+		free(folded);
+	return is_found;
 }
 
 bool route_file_parse(

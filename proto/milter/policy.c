@@ -10,6 +10,8 @@ enum milter_decision milter_decide(
 		return MILTER_FORWARD_REPLY;
 	if (mail.is_masked)
 		return MILTER_MASKED;
+	if (mail.is_unsafe)
+		return MILTER_UNSAFE;
 	if (route->size_limit != 0 && mail.size + MILTER_SIZE_MARGIN > route->size_limit)
 		return MILTER_TOO_LARGE;
 	if (route->is_over_quota)

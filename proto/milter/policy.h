@@ -30,7 +30,8 @@ struct milter_mail {
 	 * would report the private address, which the home would replace with the relay's public address.
 	 */
 	bool is_masked;
-	uint64_t size; /* bytes; the declared size until the message arrives; 0: unknown */
+	bool is_unsafe; /* the ingress would not pass on the sender or this recipient (SPEC 9.5) */
+	uint64_t size;  /* bytes; the declared size until the message arrives; 0: unknown */
 };
 
 /* Outcome of one SMTP step with the home's ingress. */
@@ -49,6 +50,7 @@ enum milter_decision {
 	MILTER_OVER_QUOTA,    /* 452 */
 	MILTER_TOO_LARGE,     /* 452: the home may come back with a higher limit */
 	MILTER_MASKED,        /* 451: see milter_mail.is_masked */
+	MILTER_UNSAFE,        /* 451: queued, it could only end up in the quarantine */
 };
 
 /* Decides on a recipient or a message. For a message, `route->is_listed` must cover all recipients. */

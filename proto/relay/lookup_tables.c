@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "proto/relay/pin_conflicts.h"
+#include "proto/types/recipient_list.h"
 #include "proto/util/sorted.h"
 
 #define ON_HOLD "retry:4.3.0 route on hold: the domain's owner is not confirmed"
@@ -208,11 +209,17 @@ static void add_probes(struct lookup_table *probe, const struct stored_routes *r
 
 /* --- The milter's table --- */
 
-static void append_addresses(struct buffer *out, const struct recipient_list *list)
+static void append_list(struct buffer *out, const struct recipient_list *list)
 {
 	for (const char *line = list->local_parts, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
-		buffer_append(out, line, (size_t)(end - line));
-		buffer_append_texts(out, "@", list->domain, "\n");
+		if (line[0] == LIST_STATEMENT_MARK) {
+			buffer_append_texts(out, list->domain);
+			buffer_append(out, line, (size_t)(end - line));
+		} else {
+			buffer_append(out, line, (size_t)(end - line));
+			buffer_append_texts(out, "@", list->domain);
+		}
+		buffer_append_texts(out, "\n");
 	}
 }
 
@@ -249,7 +256,7 @@ static char *milter_table(
 		const struct route_entry *route = stored_routes_find(routes, lists->lists[i].domain);
 
 		if (route != NULL && known[route - routes->list].is_limited)
-			append_addresses(&out, &lists->lists[i]);
+			append_list(&out, &lists->lists[i]);
 	}
 	free(known);
 	return buffer_take_text(&out);

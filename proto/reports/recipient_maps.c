@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/relay/persist.h"
+#include "proto/types/recipient_list.h"
 #include "proto/util/alloc.h"
 #include "proto/util/sorted.h"
 
@@ -38,14 +39,14 @@ static struct bytes local_parts_of(const struct friend_recipients *list)
 	return bytes_of(list->local_parts, list->length);
 }
 
-/* Returns the lines that are "*" or a local part that is safe for a lookup table. The caller frees them. */
+/* Returns the lines that we understand, which are safe for a lookup table. The caller frees them. */
 static struct buffer valid_local_parts(struct bytes lines)
 {
 	struct buffer valid = {.max = SIZE_MAX};
 	struct bytes line;
 
 	while (domains_next(&lines, &line)) {
-		if (local_part_check((const char *)line.data, line.length) == RESULT_OK)
+		if (recipient_list_check_line((const char *)line.data, line.length) == RESULT_OK)
 			buffer_append(&valid, line.data, line.length + 1);
 	}
 	return valid;

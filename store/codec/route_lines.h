@@ -7,7 +7,7 @@
  *   DOMAIN on-hold
  *   HOST probe KEY
  *
- * `recipient_lists`: for each list, "@DOMAIN" and then one local part per line. "*" is a catch-all.
+ * `recipient_lists`: for each list, "@DOMAIN" and then its lines (SPEC 8.10).
  */
 #pragma once
 

@@ -34,6 +34,7 @@ class RecipientFileSuite:
         write(f"{ETC}/recipients", "# old@rosa.test\nLuz@Rosa.Test OK\nEva <eva@rosa.test>\r\n@mar.test")
         assert mta.recipients("rosa.test") == {"rosa.test": ["eva", "luz", "postmaster"]}
         assert "*" in mta.recipients("mar.test")["mar.test"]
+        assert mta.recipient_lists("rosa.test") == mta.recipients("rosa.test"), "the file states nothing"
 
     @pytest.mark.parametrize(
         "mode, problem", [(0o600, {"problem": "unreadable"}), (0o644, {"problem": "bad_line", "line": 2})]
@@ -47,12 +48,25 @@ class RecipientFileSuite:
 
 def is_listed(local_part, entries):
     """The relay's rule in SPEC 8.10. The tests in e2e/ repeat the comparison with a real relay."""
-    ends = (match.start() for match in re.finditer("[^a-z0-9]|$", local_part.lower()))
-    return "*" in entries or any(local_part[:end].lower() in entries for end in ends)
+    if "#complete" not in entries and not re.fullmatch(r"[\w!$%&'*+./=?^`{|}~-]{1,64}", local_part, re.A):
+        return True
+    name = local_part.strip('"').casefold()
+    stated = [each.partition("=")[2] for each in entries if each.startswith("#delimiters=")]
+    ends = [end for end, c in enumerate(name) if (c in stated[0] if stated else not re.match("[a-z0-9]", c))]
+    return "*" in entries or any(name[:end] in entries for end in (*ends, len(name)))
+
+
+def assert_list_admits_exactly(mta, domain, known, unknown):
+    """Both the server and its list accept the local parts in `known`, and neither accepts the others."""
+    local_parts = *known, *unknown
+    accepted = recipient_configs.accepted([f"{each}@{domain}" for each in local_parts], **FROM_INTERNET)
+    entries = mta.recipient_lists(domain)[domain]
+    assert accepted == {f"{each}@{domain}" for each in known}
+    assert [each for each in local_parts if is_listed(each, entries)] == known, entries
 
 
 def assert_lists_have_what_the_server_accepts(mta, configuration, *domains):
-    lists = mta.recipients(*domains)
+    lists = mta.recipient_lists(*domains)
     for domain in domains:
         addresses = [f"{each}@{domain}" for each in (*configuration.local_parts, UNRELATED)]
         accepted = {each.partition("@")[0] for each in recipient_configs.accepted(addresses, **FROM_INTERNET)}
@@ -176,7 +190,51 @@ class TestPostfix(HomeSuite):
             mta.configure(recipient_canonical_maps=postsrsd)
             lists = mta.recipients("sol.test", "old.test")
             assert lists["sol.test"] == ["luz", "srs0", "srs1"] and "*" in lists["old.test"]
+            entries = mta.recipient_lists("sol.test")["sol.test"]
+            assert all(is_listed(f"SRS0{separator}hash=tt=a.test=x", entries) for separator in "=+-")
+            assert not is_listed("luz.typo", entries)
         mta.configure(recipient_canonical_maps="")
+
+    @pytest.fixture
+    def mailboxes(self, mta):
+        """Returns a function that gives sol.test a table with these keys, and changes other settings."""
+
+        def configure(kind, *keys, **settings):
+            write("/etc/postfix/mailboxes", "".join(f"{key} a value\n" for key in keys))
+            run("postmap", "/etc/postfix/mailboxes")
+            mta.reconfigure(
+                virtual_mailbox_domains="sol.test, mar.test",
+                virtual_mailbox_maps=f"{kind}:/etc/postfix/mailboxes",
+                virtual_alias_maps="",
+                canonical_maps="",
+                **{"recipient_delimiter": "+", **settings},
+            )
+
+        return configure
+
+    @pytest.mark.parametrize("delimiters", ["", "+", "-.", "&/", "#"])
+    def test_list_admits_extensions_only_after_the_servers_delimiters(self, mta, mailboxes, delimiters):
+        """SPEC 8.10"""
+        mailboxes("hash", "luz@sol.test", recipient_delimiter=delimiters)
+        others = [] if delimiters == "#" else [c for c in "+-.&/#" if c not in delimiters]  # can't be stated
+        known, unknown = ([f"luz{c}x" for c in each] for each in (delimiters, others))
+        assert_list_admits_exactly(mta, "sol.test", ["luz", *known], ["ñ1x1", *unknown])
+
+    def test_list_has_the_public_services_delimiter(self, mta, mailboxes):
+        mta.postconf("-P", "smtp/inet/recipient_delimiter=-")
+        try:
+            mailboxes("hash", "luz@sol.test", recipient_delimiter="")
+            assert_list_admits_exactly(mta, "sol.test", ["luz-x"], ["luz.x"])
+        finally:
+            mta.postconf("-PX", "smtp/inet/recipient_delimiter")
+
+    @pytest.mark.parametrize("kind", ["hash", "texthash"])
+    @pytest.mark.parametrize("name", ["josé", "gauß", '"a b"', "a#b", 65 * "x"])
+    def test_name_that_no_list_can_hold_loosens_only_its_own_domain(self, mta, mailboxes, kind, name):
+        """SPEC 8.10"""
+        mailboxes(kind, "luz@sol.test", "luz@mar.test", f"{name}@sol.test")
+        assert_list_admits_exactly(mta, "sol.test", ["luz", name], ["luz.typo"])
+        assert_list_admits_exactly(mta, "mar.test", ["luz"], [name])
 
     def test_only_the_public_services_overrides_count(self, mta):
         mta.configure(local_recipient_maps="unix:passwd.byname")
@@ -217,6 +275,34 @@ class TestExim(HomeSuite):
         configuration = recipient_configs.exim(number)
         run("sh", "-ec", configuration.script)
         assert_lists_have_what_the_server_accepts(mta, configuration, "rosa.test")
+
+    def test_list_admits_an_odd_name_only_if_an_alias_has_one(self, mta):
+        """SPEC 8.10"""
+        write("/etc/aliases", "\ninfo: root\n")
+        assert_list_admits_exactly(mta, "rosa.test", ["info", '"info"'], ["info+x", "info.typo", "ñ1x1"])
+        for key, name in ("josé", "josé"), ('"a b"', '"a b"'), (r'"jos\303\251"', "josé"):
+            write("/etc/aliases", f"info: root\n{key}: root\n")
+            assert_list_admits_exactly(mta, "rosa.test", ["info", name], ["info.typo"])
+
+    def test_list_follows_the_routers_suffixes(self, mta):
+        """SPEC 8.10"""
+        path = "/var/lib/exim4/config.autogenerated"
+        original = read(path)
+
+        def allow(suffixes):
+            options = f"local_part_suffix = {suffixes}\nlocal_part_suffix_optional\n"
+            write(path, original.replace("\nlocal_user:\n", f"\nlocal_user:\n{options}"))
+
+        try:
+            allow("+* : -*")
+            entries = mta.recipient_lists("rosa.test")["rosa.test"]
+            for name, is_valid in ("ana+x", True), ("ana-x", True), ("ana.x", False):
+                assert (run("exim4", "-bv", f"{name}@rosa.test", check=False).returncode == 0) == is_valid
+                assert is_listed(name, entries) == is_valid
+            allow("+* : shop")
+            assert mta.recipients("rosa.test") == {}
+        finally:
+            write(path, original)
 
     @pytest.mark.parametrize("lookup", ["lsearch*{/etc/aliases}", "lsearch{/etc/exim4/aliases}"])
     def test_catch_all_or_another_alias_file_gives_no_list(self, mta, lookup):

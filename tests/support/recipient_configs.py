@@ -17,6 +17,8 @@ UNRELATED = "unrelated"
 Configuration = collections.namedtuple("Configuration", "script local_parts is_listable")
 
 _NAMES = ["info", "Sales", "first.last", "no-reply", "a_b", "c++", "o'neil", "x=y", "owner-news", "r2d2"]
+# No list can hold these, but a server may take them for a name that is listed.
+_SPELLINGS = ['"postmaster"', "\N{LATIN SMALL LETTER LONG S}ales", "info+ñ", '"info-a b"', "info+" + 70 * "x"]
 
 
 def _write(path, lines):
@@ -77,7 +79,8 @@ def postfix(number, domains, is_listable=None):
     script += "xargs -d '\\n' postconf -e </tmp/settings\n"
     script += "touch -d '-9 seconds' /etc/postfix/*.cf /etc/postfix/random_*\n"  # or Postfix waits
     fixed = ["root", "postmaster", "MAILER-DAEMON", "double-bounce"]
-    return Configuration(script, [*_with_extensions([*_NAMES, *fixed], rng), "infoshop"], is_listable)
+    local_parts = [*_with_extensions([*_NAMES, *fixed], rng), "infoshop", *_SPELLINGS]
+    return Configuration(script, local_parts, is_listable)
 
 
 def exim(number):
@@ -87,7 +90,7 @@ def exim(number):
     lines = [rng.choice(forms).format(name) for name in rng.sample(_NAMES, 7)]
     lines += ["# old: root", "postmaster: root", f"{UNRELATED}: :fail: has left", "*: root", "@x: root"]
     script = _write("/etc/aliases", rng.sample(lines, len(lines)))
-    return Configuration(script, [*_NAMES, "root", "postmaster", "old"], True)
+    return Configuration(script, [*_NAMES, *_SPELLINGS, "root", "postmaster", "old"], True)
 
 
 def accepted(addresses, **connection):

@@ -8,7 +8,8 @@
 # Each input line begins with a keyword:
 #
 #	class CLASS DOMAIN	the domain is in this class, or possibly in several
-#	entry CLASS KEY ...	a table entry; the key LOCAL_PART@* applies to every domain of the class
+#	entry CLASS KEY		a table's key, which may contain spaces. LOCAL_PART@* applies to
+#				every domain of the class
 #	unlistable CLASS	the entries are incomplete, so the class's domains are left out
 #
 # Postfix tries a key without a domain for the domains in mydestination, and for myorigin.
@@ -35,7 +36,8 @@ $1 == "unlistable" {
 }
 
 $1 == "entry" {
-	key = tolower($3)
+	key = tolower($0)
+	sub(/^entry [^ ]* /, "", key)
 	gsub(/"|:$/, "", key) # aliases(5) keys end in a colon
 	at = index(key, "@")
 	if (at == 0 && key != "*")

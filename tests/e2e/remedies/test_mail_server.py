@@ -245,6 +245,33 @@ def test_the_relay_queues_for_every_recipient_of_a_random_configuration(communit
     recipient_lists.assert_outage_changes_nothing(community, configuration.local_parts)
 
 
+def test_the_relay_queues_only_what_the_server_will_accept(community, luz):
+    """SPEC 8.9, 8.10"""
+
+    def offer(known, unknown):
+        """The relay queues mail for `known` and defers the rest. Returns the queued messages' numbers."""
+        recipient_lists.wait_until_relay_accepts(community, known, unknown)
+        numbers = [recipient_lists.submit(community, each) for each in known]
+        assert all(numbers) and not any(recipient_lists.submit(community, each) for each in unknown)
+        return numbers
+
+    quarantine = luz.sh("meshctl --json quarantine list")
+    aliases = luz.sh("postconf -h virtual_alias_maps").strip()
+    unknown = ["marta.typo", '"marta+a:1"']
+    luz.sh("meshctl check", check=False)
+    with luz_offline(community):
+        numbers = offer(["marta+shop", "marta+ñ", '"marta+a b"'], [*unknown, "marta-shop", "ñ1x1"])
+        luz.write("/etc/postfix/accents", f"josé@{LUZ} {MARTA}\n")
+        configure(
+            luz, f"virtual_alias_maps={aliases} texthash:/etc/postfix/accents", "recipient_delimiter=+-"
+        )
+        luz.sh("meshctl check", check=False)
+        numbers += offer(["josé", "marta-shop"], unknown)
+    community.mail.wait(numbers)
+    assert [community.mail.delivered()[number] for number in numbers] == len(numbers) * [["luz/marta"]]
+    assert luz.sh("meshctl --json quarantine list") == quarantine
+
+
 def move_to_a_small_disk(machine, server, size, *directories):
     """Moves these /var directories to a small file system at /var/small. `server` is a unit name."""
     units = f"{server} {UNITS}"

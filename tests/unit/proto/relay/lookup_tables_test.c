@@ -193,6 +193,14 @@ static void lists_limit_recipients_unless_they_have_a_catch_all(void **state)
 	               "\nd.test open listed" HOP "\nluz@a.test\nx*@a.test\n");
 }
 
+static void statements_are_stored_under_their_domain(void **state)
+{
+	(void)state;
+	derive("a.test active" HOP "\n", "@a.test\n#delimiters=+\nluz\n#complete\n");
+	assert_string_equal(tables.milter,
+	        MILTER "a.test open listed" HOP "\na.test#delimiters=+\nluz@a.test\na.test#complete\n");
+}
+
 /* SPEC 11.2 */
 static void probe_hosts_answer_with_the_key(void **state)
 {
@@ -207,4 +215,5 @@ UNIT_MAIN(T(request_adds_replaces_and_deletes_routes), T(omitted_routes_are_kept
         T(route_without_pins_changes_only_the_state_of_a_stored_next_hop),
         T(unusable_route_keeps_its_stored_entry), T(malformed_stored_line_does_not_affect_the_others),
         T(state_decides_which_tables_list_a_route), T(conflicting_pins_defer_only_the_routes_to_that_port),
-        T(lists_limit_recipients_unless_they_have_a_catch_all), T(probe_hosts_answer_with_the_key))
+        T(lists_limit_recipients_unless_they_have_a_catch_all), T(statements_are_stored_under_their_domain),
+        T(probe_hosts_answer_with_the_key))

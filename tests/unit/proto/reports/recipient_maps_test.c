@@ -8,6 +8,8 @@
 
 #include <stdio.h>
 
+#include "proto/types/recipient_list.h"
+
 static const struct recipient_lists *const written = &rig.record.latest[JOB_RECIPIENT_MAPS].recipients;
 
 static void send_list(const struct person *person, const char *domain, const char *local_parts)
@@ -51,6 +53,31 @@ static void skips_invalid_entry(void **state)
 	assert_int_equal(written->count, 2);
 	assert_string_equal(written->lists[0].local_parts, "luz\npepe\n");
 	assert_string_equal(written->lists[1].local_parts, "paz\n");
+}
+
+/* SPEC 8.10 */
+static void keeps_valid_statements_until_the_list_is_replaced(void **state)
+{
+	(void)state;
+	rig_pass(0);
+	send_list(&luz, "luz.test",
+	        "#delimiters=@\n#delimiters=+ "
+	        "-\n#delimiters\n#delimiters=+-\nluz\n#completed\n#later\n#complete\n");
+	rig_restart();
+	rig_pass(5 * SECOND_MS);
+	assert_string_equal(written->lists[0].local_parts, "#delimiters=+-\nluz\n#complete\n");
+	send_list(&luz, "luz.test", "#delimiters=\nluz\n");
+	assert_string_equal(written->lists[0].local_parts, "#delimiters=\nluz\n");
+	send_list(&luz, "luz.test", "luz\n");
+	assert_string_equal(written->lists[0].local_parts, "luz\n");
+}
+
+/* SPEC 8.10. A relay of version 2.8 skips each line that fails this check, and keeps the names. */
+static void a_statement_cannot_be_taken_for_a_name(void **state)
+{
+	(void)state;
+	assert_int_equal(local_part_check(LIST_DELIMITERS, strlen(LIST_DELIMITERS)), RESULT_BAD_NAME);
+	assert_int_equal(local_part_check(LIST_COMPLETE, strlen(LIST_COMPLETE)), RESULT_BAD_NAME);
 }
 
 /* An 80 KB message becomes 440 KB in the tables, where each entry repeats the domain. */
@@ -132,7 +159,9 @@ static void drops_oversized_list_and_persists_changed_one(void **state)
 }
 
 UNIT_MAIN(RIG_TEST(accepts_list_only_from_route_owner), RIG_TEST(skips_invalid_entry),
-        RIG_TEST(limits_table_size_per_friend), RIG_TEST(list_expires_unless_connected_owner_resends_it),
+        T(a_statement_cannot_be_taken_for_a_name),
+        RIG_TEST(keeps_valid_statements_until_the_list_is_replaced), RIG_TEST(limits_table_size_per_friend),
+        RIG_TEST(list_expires_unless_connected_owner_resends_it),
         RIG_TEST(drops_list_when_domain_changes_owner),
         RIG_TEST(lists_survive_restart_and_failed_writes_are_retried),
         RIG_TEST(drops_oversized_list_and_persists_changed_one))
