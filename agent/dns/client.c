@@ -125,7 +125,7 @@ void dns_read_addresses(const ldns_rr_list *records, const char *owner, ldns_rr_
 	}
 }
 
-char *dns_record_text(const ldns_rr *record)
+char *dns_record_text(const ldns_rr *record, bool keeps_tabs)
 {
 	struct buffer text = {.max = SIZE_MAX};
 
@@ -134,8 +134,9 @@ char *dns_record_text(const ldns_rr *record)
 
 		for (size_t k = 1; k < ldns_rdf_size(string); k++) { /* byte 0 is the length */
 			const char *byte = (const char *)&ldns_rdf_data(string)[k];
+			bool is_kept = (*byte >= ' ' && *byte <= '~') || (*byte == '\t' && keeps_tabs);
 
-			buffer_append(&text, *byte >= ' ' && *byte <= '~' ? byte : "?", 1);
+			buffer_append(&text, is_kept ? byte : "?", 1);
 		}
 	}
 	return buffer_take_text(&text);

@@ -170,9 +170,9 @@ bool dns_name_is_host(const char *name);
 
 /*
  * Joins the character-strings of a TXT record, as SPF reads them (RFC 7208 3.3). Bytes that are not printable
- * ASCII become "?". The caller frees the result.
+ * ASCII become "?", except for tabs if `keeps_tabs`. The caller frees the result.
  */
-char *dns_record_text(const ldns_rr *record);
+char *dns_record_text(const ldns_rr *record, bool keeps_tabs);
 
 /* Reads the serial from the authoritative answer to an SOA query for `zone`. */
 bool dns_soa_serial(const struct dns_answer *answer, const char *zone, uint32_t *serial);

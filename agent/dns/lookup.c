@@ -183,7 +183,7 @@ enum sts_record dns_lookup_sts(
 	DNS_ANSWER answer = dns_lookup(client, view, name.text, LDNS_RR_TYPE_TXT);
 
 	DNS_FOR_EACH(record, answer.records, NULL, LDNS_RR_TYPE_TXT) {
-		char *text = dns_record_text(record);
+		char *text = dns_record_text(record, true);
 
 		count += sts_read_record(text, id);
 		free(text);

@@ -9,7 +9,39 @@
 #include "proto/util/buffer.h"
 #include "store/os/process.h"
 
+#define BLANKS " \t\r"
+
 enum { HTTP_STATUS_LENGTH = 3 };
+
+/* curl needs about 3 MiB, but some versions keep HTTP trailers without limit. */
+enum {
+	CURL_MEMORY_MAX = 16 * 1024 * 1024,
+	CURL_RESOLVER_MEMORY = 64 * 1024 * 1024, /* for the stack of the thread that looks up a name */
+};
+
+static const char *without_wildcard(const char *pattern)
+{
+	return strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
+}
+
+/* Checks only the syntax of an "mx" value, which an IPv4 address or a single label also satisfies. */
+static bool is_pattern(const char *pattern)
+{
+	for (const char *label = without_wildcard(pattern);;) {
+		size_t length = strspn(label, "abcdefghijklmnopqrstuvwxyz0123456789-");
+
+		if (length == 0 || label[0] == '-' || label[length - 1] == '-')
+			return false;
+		if (label[length] != '.')
+			return label[length] == '\0';
+		label += length + 1;
+	}
+}
+
+static bool is_number(const char *word)
+{
+	return word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
+}
 
 /* Microsoft derives MX hosts from its customers' domains, so a label may begin with "ab--". */
 static bool is_valid_host(const char *name)
@@ -26,10 +58,9 @@ static bool is_valid_host(const char *name)
 /* Returns false if there is no room. An invalid pattern matches no host, so it is skipped. */
 static bool add_pattern(struct tls_audit *tls, const char *pattern, unsigned hosts_max)
 {
-	const char *name = strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
 	struct tls_host *host;
 
-	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(name))
+	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(without_wildcard(pattern)))
 		return true;
 	host = tls_audit_add_host(tls, pattern, hosts_max);
 	if (host != NULL)
@@ -54,31 +85,54 @@ static uint32_t parse_max_age(const char *word)
 	return seconds < MAX_AGE_MAX_S ? (uint32_t)seconds : MAX_AGE_MAX_S;
 }
 
-void sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max)
+/* Returns true if the first word of `text` is `word`. */
+static bool begins_with_word(const char *text, const char *word)
+{
+	text += strspn(text, BLANKS);
+	return strcspn(text, BLANKS) == strlen(word) && strncmp(text, word, strlen(word)) == 0;
+}
+
+/* Reduces `*value` to its first word. Returns false if that drops anything but a comment. */
+static bool keep_first_word(char **value)
+{
+	*value += strspn(*value, " \t");
+	char *end = *value + strcspn(*value, BLANKS);
+	char next = end[strspn(end, BLANKS)];
+
+	*end = '\0';
+	return next == '\0' || next == '#';
+}
+
+bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max)
 {
 	enum sts_mode mode = STS_MODE_UNKNOWN;
-	bool has_version = false, is_complete = true;
+	bool has_version = false, has_max_age = false, has_room = true, is_well_formed = true;
 
 	for (char *letter = text; *letter != '\0'; letter++)
 		*letter = (char)tolower((unsigned char)*letter);
 	while (text != NULL) {
 		char *value = strsep(&text, "\n");
 		const char *key = strsep(&value, ":");
+		bool is_one_word = value != NULL && keep_first_word(&value);
 
+		if (begins_with_word(key, "mx")) /* even if it is indented, or lacks the colon */
+			is_well_formed &= strcmp(key, "mx") == 0 && is_one_word && is_pattern(value);
 		if (value == NULL)
 			continue;
-		value += strspn(value, " \t");
-		value[strcspn(value, " \t\r")] = '\0';
-		if (strcmp(key, "version") == 0)
+		if (strcmp(key, "version") == 0) {
 			has_version |= strcmp(value, "stsv1") == 0;
-		else if (strcmp(key, "mode") == 0 && mode == STS_MODE_UNKNOWN)
+		} else if (strcmp(key, "mode") == 0 && mode == STS_MODE_UNKNOWN) {
 			mode = parse_mode(value);
-		else if (strcmp(key, "max_age") == 0 && tls->max_age_s == 0)
+		} else if (strcmp(key, "max_age") == 0 && tls->max_age_s == 0) {
+			has_max_age = true;
+			is_well_formed &= is_one_word && is_number(value);
 			tls->max_age_s = parse_max_age(value);
-		else if (strcmp(key, "mx") == 0)
-			is_complete &= add_pattern(tls, value, hosts_max);
+		} else if (strcmp(key, "mx") == 0) {
+			has_room &= add_pattern(tls, value, hosts_max);
+		}
 	}
-	tls->sts_mode = has_version && is_complete ? mode : STS_MODE_UNKNOWN;
+	tls->sts_mode = has_version && has_room ? mode : STS_MODE_UNKNOWN;
+	return is_well_formed && (has_max_age || mode != STS_MODE_ENFORCE);
 }
 
 /* Removes the status code that curl has appended to the response. Returns true if it is 200. */
@@ -93,8 +147,24 @@ static bool take_status(struct process_result *result)
 	return is_ok;
 }
 
+static void read_response(
+        struct tls_audit *tls, struct process_result *result, const struct policy_fetch *fetch)
+{
+	bool has_nul = strlen(result->output) != result->output_length; /* which hides the lines after it */
+	bool is_ok = take_status(result);
+
+	sanitize_text((struct bytes){(const uint8_t *)result->output, strcspn(result->output, "\r\n")},
+	        tls->sts_reason.text);
+	if (!is_ok)
+		return;
+	bool is_well_formed = sts_policy_read(tls, result->output, fetch->hosts_max) && !has_nul;
+
+	if (fetch->is_strict && !is_well_formed)
+		tls->sts_mode = STS_MODE_UNKNOWN;
+}
+
 /* A redirect's own body is not a policy either. Before 8.4, curl limits only downloads of a known length. */
-void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch)
+bool sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch)
 {
 	const char *const argv[] = {fetch->curl, "-q", "-fsS", "--max-filesize", "65536", "--write-out",
 	        "%{http_code}", "--config", "-", NULL};
@@ -103,21 +173,22 @@ void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct po
 	struct process_result result;
 
 	buffer_printf(&config, "url = https://mta-sts.%s/.well-known/mta-sts.txt\n", domain);
-	if (fetch->addresses != NULL)
-		buffer_printf(&config, "resolve = %s\n", fetch->addresses);
+	if (fetch->address != nullptr) {
+		bool is_ipv4 = fetch->address->length == ADDRESS_V4_BYTES;
+
+		buffer_printf(&config,
+		        is_ipv4 ? "resolve = mta-sts.%s:443:%s\n" : "resolve = mta-sts.%s:443:[%s]\n", domain,
+		        address_text(fetch->address).text);
+	}
 	const struct process_options options = {.argv = argv,
 	        .input = buffer_bytes(&config),
 	        .shares_group = true,
 	        .timeout_ms = fetch->timeout_ms,
-	        .output_max = STS_POLICY_SIZE_MAX + HTTP_STATUS_LENGTH};
+	        .output_max = STS_POLICY_SIZE_MAX + HTTP_STATUS_LENGTH,
+	        .memory_max = CURL_MEMORY_MAX + (fetch->address == nullptr ? CURL_RESOLVER_MEMORY : 0)};
 
 	if (process_run(&options, &result)) {
-		bool is_ok = take_status(&result);
-
-		sanitize_text((struct bytes){(const uint8_t *)result.output, strcspn(result.output, "\r\n")},
-		        tls->sts_reason.text);
-		if (is_ok)
-			sts_policy_read(tls, result.output, fetch->hosts_max);
+		read_response(tls, &result, fetch);
 	} else {
 		tls->sts_reason = text_reason(result.message);
 		tls->lacks_curl = result.outcome == PROCESS_NOT_STARTED;
@@ -126,4 +197,5 @@ void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct po
 		tls->sts_reason = NO_REASON;
 	free(result.output);
 	buffer_fini(&config);
+	return result.outcome == PROCESS_EXITED || result.outcome == PROCESS_TIMED_OUT;
 }

@@ -8,19 +8,22 @@
 
 /*
  * Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. The policy is unreadable if `tls`
- * would have more than `hosts_max` hosts. Overwrites `text`.
+ * would have more than `hosts_max` hosts. Overwrites `text`. Returns false if an "mx" or "max_age" value is
+ * malformed, in which case `tls` has what could be read.
  */
-void sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max);
+bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max);
 
 struct policy_fetch {
-	const char *curl;      /* the program */
-	const char *addresses; /* for curl's --resolve, or NULL to let it look up the policy host */
+	const char *curl;              /* the program */
+	const struct address *address; /* of the policy host, or nullptr to let curl look it up */
 	unsigned timeout_ms;
 	unsigned hosts_max; /* for sts_policy_read() */
+	bool is_strict;     /* a policy with a malformed value is unreadable */
 };
 
 /*
  * Fetches the domain's policy and reads it into `tls`, or else sets `tls->sts_reason`. Accepts only status
- * 200 and at most 64 KiB, and follows no redirects (RFC 8461 3.3).
+ * 200 and at most 64 KiB, and follows no redirects (RFC 8461 3.3). Returns false if the failure is local:
+ * curl could not be started, or something killed it.
  */
-void sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch);
+bool sts_policy_fetch(struct tls_audit *tls, const char *domain, const struct policy_fetch *fetch);

@@ -30,7 +30,7 @@ char *socketmap_read_key(FILE *in, char *request, size_t size)
 bool socketmap_reply(FILE *out, const char *value)
 {
 	int written = value != NULL ? fprintf(out, "%zu:OK %s,", strlen("OK ") + strlen(value), value)
-	                            : fputs(SOCKETMAP_NOT_FOUND, out);
+	                            : fputs("9:NOTFOUND ,", out);
 
 	return written >= 0 && fflush(out) == 0;
 }

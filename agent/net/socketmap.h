@@ -7,8 +7,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#define SOCKETMAP_NOT_FOUND "9:NOTFOUND ," /* the whole reply */
-
 /*
  * Reads one request into `request`, which has `size` bytes. Returns its key, which points into `request`, or
  * NULL if the request is malformed or too long.

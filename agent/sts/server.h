@@ -4,8 +4,8 @@
  * applies the recipient domain's MTA-STS policy (SPEC 8.15). spawn(8) starts one process for each lookup, as
  * a user that can read no keys or configuration, so there is no daemon whose failure could stop mail.
  *
- * Postfix defers mail if a lookup fails, so the server always answers within ten seconds, and its answer
- * after an error of its own is "no policy".
+ * The answer "no policy" lets mail leave in clear text, so it is never given for a failure of this machine,
+ * such as a lack of memory. The process then ends without answering, and Postfix defers the mail.
  */
 #pragma once
 

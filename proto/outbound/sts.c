@@ -29,13 +29,13 @@ bool sts_name_is_safe(const char *name)
 	       strchr(name, '.') != NULL;
 }
 
-/* Removes the first field from `*text` and returns it without the spaces around it. */
+/* Removes the first field from `*text` and returns it without the blanks around it. */
 static const char *take_field(char **text)
 {
-	char *field = *text + strspn(*text, " "), *end = field + strcspn(field, ";");
+	char *field = *text + strspn(*text, " \t"), *end = field + strcspn(field, ";");
 
 	*text = *end == ';' ? end + 1 : end;
-	while (end > field && end[-1] == ' ')
+	while (end > field && (end[-1] == ' ' || end[-1] == '\t'))
 		end--;
 	*end = '\0';
 	return field;
@@ -61,8 +61,31 @@ bool sts_read_record(char *text, char id[STS_ID_MAX + 1])
 	return true;
 }
 
-bool sts_needs_fetch(const struct sts_entry *entry, const char *id, int64_t now_s)
+static bool is_listed(const struct sts_entry *entry, const char *host)
 {
+	for (size_t at = 0; at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {
+		if (sts_pattern_matches(entry->patterns + at, host))
+			return sts_name_is_safe(host);
+	}
+	return false;
+}
+
+static bool lists_any(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		if (is_listed(entry, hosts[i].name.text))
+			return true;
+	}
+	return false;
+}
+
+bool sts_needs_fetch(const struct sts_entry *entry, const char *id, const struct sts_mx *hosts,
+        unsigned count, int64_t now_s)
+{
+	/* The domain may have changed its provider and its policy, but not its id. */
+	if (sts_is_enforced(entry, now_s) && count > 0 && !lists_any(entry, hosts, count) &&
+	        now_s - entry->fetched_s >= RETRY_S)
+		return true;
 	return id[0] != '\0' && (strcmp(id, entry->id) != 0 || now_s >= entry->next_fetch_s);
 }
 
@@ -72,6 +95,7 @@ void sts_note_fetch(struct sts_entry *entry, const char *id, const struct tls_au
 	int64_t half_life_s = fetched->max_age_s / 2;
 
 	snprintf(entry->id, sizeof entry->id, "%s", id);
+	entry->fetched_s = (uint32_t)now_s;
 	entry->next_fetch_s = now_s + RETRY_S;
 	if (fetched->sts_mode == STS_MODE_UNKNOWN || (is_enforcing && fetched->host_count == 0))
 		return;
@@ -94,30 +118,27 @@ bool sts_is_enforced(const struct sts_entry *entry, int64_t now_s)
 	return entry->patterns_size > 0 && now_s < entry->expires_s;
 }
 
-static bool is_listed(const struct sts_entry *entry, const char *host)
-{
-	for (size_t at = 0; at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {
-		if (sts_pattern_matches(entry->patterns + at, host))
-			return sts_name_is_safe(host);
-	}
-	return false;
-}
-
 /*
  * A policy must never vouch for a host that fails DANE (RFC 8461 2), and "dane" would send clear text to a
- * host without TLSA records. If a domain has both kinds of host, we use the kind that it prefers.
+ * host without TLSA records. If a domain has both kinds of host, we use the kind that it prefers. A host that
+ * Postfix will skip has no say. If only unknown hosts are left, Postfix's own TLSA lookups decide.
  */
 static bool prefers_dane(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count)
 {
 	unsigned best_dane = UINT_MAX, best_listed = UINT_MAX;
+	bool has_unknown = false;
 
 	for (unsigned i = 0; i < count; i++) {
-		if (hosts[i].has_dane && hosts[i].preference < best_dane)
-			best_dane = hosts[i].preference;
-		if (is_listed(entry, hosts[i].name.text) && hosts[i].preference < best_listed)
-			best_listed = hosts[i].preference;
+		const struct sts_mx *host = &hosts[i];
+
+		has_unknown |= host->kind == STS_MX_UNKNOWN;
+		if (host->kind == STS_MX_DANE && host->preference < best_dane)
+			best_dane = host->preference;
+		if (host->kind == STS_MX_PLAIN && is_listed(entry, host->name.text) &&
+		        host->preference < best_listed)
+			best_listed = host->preference;
 	}
-	return best_dane != UINT_MAX && best_dane <= best_listed;
+	return best_dane != UINT_MAX ? best_dane <= best_listed : has_unknown && best_listed == UINT_MAX;
 }
 
 char *sts_postfix_policy(const struct sts_entry *entry, const struct sts_mx *hosts, unsigned count)
@@ -131,7 +152,7 @@ char *sts_postfix_policy(const struct sts_entry *entry, const struct sts_mx *hos
 	/* No CA certifies the first name. It keeps the list from being empty if no MX host is listed. */
 	buffer_append_texts(&text, "secure servername=hostname match=unlisted.invalid");
 	for (unsigned i = 0; i < count; i++) {
-		if (!hosts[i].has_dane && is_listed(entry, hosts[i].name.text))
+		if (hosts[i].kind == STS_MX_PLAIN && is_listed(entry, hosts[i].name.text))
 			buffer_append_texts(&text, ":", hosts[i].name.text);
 	}
 	for (size_t at = 0; count == 0 && at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {

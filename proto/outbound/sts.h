@@ -15,17 +15,26 @@ enum {
 /* What an exit remembers about one domain. All zero means nothing. Times are Unix times. */
 struct sts_entry {
 	char id[STS_ID_MAX + 1]; /* of the last fetch, even if that failed */
+	uint32_t fetched_s;      /* when that was */
 	int64_t next_fetch_s;    /* when to fetch the same id again */
 	int64_t expires_s;
 	size_t patterns_size;
 	char patterns[STS_POLICY_SIZE_MAX]; /* the "mx" lines as consecutive strings, in "enforce" mode */
 };
 
+/* How Postfix would treat an MX host without a policy. */
+enum sts_mx_kind {
+	STS_MX_PLAIN,       /* DANE cannot authenticate it */
+	STS_MX_DANE,        /* the MX records are signed, and so are usable TLSA records for this host */
+	STS_MX_UNKNOWN,     /* a lookup failed, so it may have TLSA records (RFC 7672 2.1.2) */
+	STS_MX_UNREACHABLE, /* it has no IPv4 address to which an exit may connect */
+};
+
 /* One of the domain's MX hosts. */
 struct sts_mx {
 	struct domain_name name;
 	unsigned preference;
-	bool has_dane; /* the MX records are signed, and so are usable TLSA records for this host */
+	enum sts_mx_kind kind;
 };
 
 /*
@@ -40,8 +49,12 @@ bool sts_name_is_safe(const char *name);
  */
 bool sts_read_record(char *text, char id[STS_ID_MAX + 1]);
 
-/* Returns true if the policy that the domain announces with `id` should be fetched now. */
-bool sts_needs_fetch(const struct sts_entry *entry, const char *id, int64_t now_s);
+/*
+ * Returns true if the domain's policy should be fetched now. `id` is the one that it announces, or "".
+ * `count` is 0 if the MX hosts are unknown.
+ */
+bool sts_needs_fetch(const struct sts_entry *entry, const char *id, const struct sts_mx *hosts,
+        unsigned count, int64_t now_s);
 
 /* Records the result of a fetch. Unless `fetched` is a valid policy, the previous one stays in force. */
 void sts_note_fetch(struct sts_entry *entry, const char *id, const struct tls_audit *fetched, int64_t now_s);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -192,6 +193,10 @@ static int spawn(struct process *process, const struct process_options *options)
 	        options->environment != NULL ? unconst(options->environment) : environ);
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
+	/* posix_spawn(3) cannot set limits. This fails only if the child is gone or has a lower limit. */
+	if (error == 0 && options->memory_max > 0)
+		prlimit(process->pid, RLIMIT_DATA, &(struct rlimit){options->memory_max, options->memory_max},
+		        nullptr);
 	return uv_translate_sys_error(error);
 }
 

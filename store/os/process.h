@@ -33,6 +33,7 @@ struct process_options {
 
 	unsigned timeout_ms; /* kill the child after this long; 0 for no limit */
 	unsigned output_max; /* bytes; further writes to a captured stdout fail. 0 for no such limit */
+	unsigned memory_max; /* bytes (RLIMIT_DATA), set as soon as the child has started; 0 for no limit */
 };
 
 enum process_outcome {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay's session limit, computed from /proc/meminfo and cgroup memory limits."""
+"""The relay's process limits, computed from /proc/meminfo and cgroup memory limits."""
 
 import pytest
 
@@ -29,13 +29,24 @@ V1_UNLIMITED = 9223372036854771712
     ],
 )
 def test_session_limit_follows_lowest_memory_limit(tmp_path, total_mib, cgroup, limits, sessions):
+    assert compute("session_limit", tmp_path, total_mib, cgroup, limits) == sessions
+
+
+@pytest.mark.parametrize(
+    "total_mib, limit_mib, deliveries", [(64, 64, 4), (960, 4096, 20), (4096, 480, 10), (8192, 8192, 100)]
+)
+def test_delivery_limit_follows_lowest_memory_limit(tmp_path, total_mib, limit_mib, deliveries):
+    assert compute("delivery_limit", tmp_path, total_mib, UNIT, {"memory.max": limit_mib * MIB}) == deliveries
+
+
+def compute(function, tmp_path, total_mib, cgroup, limits):
     sandbox.write(f"{tmp_path}/proc/meminfo", f"MemTotal:  {total_mib * 1024} kB\nMemFree: 1 kB\n")
     if cgroup:
         sandbox.write(f"{tmp_path}/proc/7/cgroup", f"{cgroup}\n")
     (tmp_path / "sys").mkdir()
     for name, limit in limits.items():
         sandbox.write(f"{tmp_path}/sys/fs/cgroup/{name}", f"{limit}\n")
-    script = 'mount --bind "$1/sys" /sys; mount --bind "$1/proc" /proc; . "$2"; session_limit 7'
+    script = 'mount --bind "$1/sys" /sys; mount --bind "$1/proc" /proc; . "$2"; "$3" 7'
     library = SOURCE / "cli/scripts/instance/memory.sh"
-    done = sandbox.run("unshare", "--mount", "sh", "-euc", script, "-", tmp_path, library)
-    assert done.stdout == f"{sessions}\n"
+    done = sandbox.run("unshare", "--mount", "sh", "-euc", script, "-", tmp_path, library, function)
+    return int(done.stdout)

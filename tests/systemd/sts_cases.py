@@ -8,8 +8,14 @@ so the message arrives only if no policy is enforced.
 from tests.systemd.sts_receivers import SIGNED, UNSIGNED, issue, policy
 
 ENCRYPTED, CLEAR = "encrypted", "clear"
-REASONS = "does not offer TLS", "invalid certificate or is not listed", "verified with DANE"  # for held mail
-NO_TLS, BAD_CERTIFICATE, NO_DANE_HOST = REASONS
+# Why mail is held.
+REASONS = (
+    "does not offer TLS",
+    "invalid certificate or is not listed",
+    "verified with DANE",
+    "TLSA lookup error",
+)
+NO_TLS, BAD_CERTIFICATE, NO_DANE_HOST, NO_TLSA_ANSWER = REASONS
 DANE_EE, WRONG_KEY = "3 1 1 {pin}", f"3 1 1 {'ab' * 32}"
 
 CASES = {}  # name: (function, zone, outcome)
@@ -92,9 +98,38 @@ def implicit_mx(domain, _):
 
 
 @case(BAD_CERTIFICATE)
-def postfix_syntax_in_the_policy(domain, _):
-    domain.policy = policy("hostname", "nexthop", "x.example:hostname", "x.example,may", f"mx.{domain.name}")
+def postfix_keywords_in_the_policy(domain, _):
+    domain.policy = policy("hostname", "nexthop", "dot-nexthop", f"mx.{domain.name}")
     domain.add_mx("other")
+
+
+@case(NO_TLS)
+def tab_in_the_record(domain, _):
+    domain.announcement = [r'TXT "v=STSv1;\009id=1"']
+    domain.add_mx(certificate=None)
+
+
+@case(ENCRYPTED)
+def healthy_with_a_tab_in_the_record(domain, _):
+    domain.announcement = [r'TXT "v=STSv1;\009id=1"']
+    domain.add_mx()
+
+
+def add_unlisted_hosts(domain):
+    for number in range(6):
+        domain.add_mx(f"gate{number}", preference=5)
+
+
+@case(ENCRYPTED)
+def six_unlisted_hosts_first(domain, _):
+    add_unlisted_hosts(domain)
+    domain.add_mx()
+
+
+@case(NO_TLS)
+def stripped_after_six_unlisted_hosts(domain, _):
+    add_unlisted_hosts(domain)
+    domain.add_mx(certificate=None)
 
 
 # --- No usable policy ---
@@ -121,6 +156,12 @@ unenforced("not_found", status=404)
 unenforced("redirect", status=301)
 unenforced("untrusted_host", web_certificate=lambda domain: issue([f"mta-sts.{domain.name}"]))
 unenforced("too_large", policy=lambda domain: domain.policy + "padding: x\n" * 7000)
+unenforced("preference_in_mx", policy=lambda domain: policy(f"10 mx.{domain.name}", "spare.example"))
+unenforced("two_on_a_line", policy=lambda domain: policy(f"spare.example mx.{domain.name}"))
+unenforced("postfix_syntax", policy=policy("x.example:hostname", "x.example,may", "spare.example"))
+unenforced("negative_max_age", policy=policy("old.example", max_age=-1))
+unenforced("nul_byte", policy=lambda domain: policy("spare.example") + f"\0\nmx: mx.{domain.name}\n")
+unenforced("endless_trailers", has_endless_trailers=True)
 
 
 @case(CLEAR)
@@ -170,6 +211,86 @@ def forged_mx_with_dane(domain, receivers):
     attacker = receivers.add_domain("attacker", SIGNED)
     domain.servers.append(attacker.add_mx(tlsa=DANE_EE))
     domain.records.append(f"{domain.name}. MX 10 mx.{attacker.name}.")
+
+
+# --- A first MX host that Postfix cannot use. The policy lists every host. ---
+
+
+def with_and_without_tls(name, add_first_host, tlsa=None):
+    """Adds a case whose second host is healthy, and a twin in which it offers no TLS."""
+
+    def set_up(domain, certificate):
+        domain.policy = policy(f"*.{domain.name}")
+        add_first_host(domain, f"first.{domain.name}.")
+        domain.add_mx(
+            certificate=certificate, preference=20, tlsa=tlsa and (tlsa if certificate else WRONG_KEY)
+        )
+
+    CASES[name] = lambda domain, _: set_up(domain, "valid"), SIGNED, ENCRYPTED
+    CASES[f"{name}_stripped"] = lambda domain, _: set_up(domain, None), SIGNED, NO_TLS
+
+
+def ipv6_only(domain, host):
+    domain.records += [f"{domain.name}. MX 10 {host}", f"{host} AAAA 2001:db8::25"]
+    domain.records.append(f"_25._tcp.{host} TLSA {WRONG_KEY}")
+
+
+def private_address(domain, host):
+    domain.records += [f"{domain.name}. MX 10 {host}", f"{host} A 10.66.0.21"]
+
+
+def failing_tlsa_lookup(domain, _):
+    domain.servers.remove(domain.add_mx("first"))  # mail that arrives here does not count
+    domain.break_lookups("_tcp.first")
+
+
+with_and_without_tls("ipv6_only_first", ipv6_only, DANE_EE)
+with_and_without_tls("private_first", private_address, DANE_EE)
+with_and_without_tls("tlsa_lookup_fails_first", failing_tlsa_lookup)
+
+
+@case(NO_TLSA_ANSWER, SIGNED)
+def every_tlsa_lookup_fails(domain, _):
+    domain.add_mx()
+    domain.break_lookups("_tcp.mx")
+
+
+def add_unsigned_alias(domain, receivers, has_tls):
+    provider = receivers.add_domain(domain.name.partition(".")[0] + "-provider")
+    host = f"alias.{provider.name}"
+    domain.policy = policy(host)
+    domain.records.append(f"{domain.name}. MX 10 {host}.")
+    domain.servers.append(provider.add_mx("real", receivers.certify(host) if has_tls else None, None))
+    provider.records.append(f"{host}. CNAME real.{provider.name}.")
+    provider.break_lookups("_tcp.alias")
+
+
+@case(ENCRYPTED, SIGNED)
+def unsigned_alias(domain, receivers):
+    add_unsigned_alias(domain, receivers, has_tls=True)
+
+
+@case(NO_TLS, SIGNED)
+def unsigned_alias_stripped(domain, receivers):
+    add_unsigned_alias(domain, receivers, has_tls=False)
+
+
+@case(ENCRYPTED, SIGNED)
+def signed_alias_with_dane(domain, receivers):
+    provider, certificate = receivers.add_domain("target"), issue(["any.example"])
+    domain.servers.append(provider.add_mx("real", certificate, None))
+    domain.records += [
+        f"{domain.name}. MX 10 mx.{domain.name}.",
+        f"mx.{domain.name}. CNAME real.{provider.name}.",
+    ]
+    domain.records.append(f"_25._tcp.mx.{domain.name}. TLSA 3 1 1 {certificate.pin}")
+
+
+@case(NO_DANE_HOST, SIGNED)
+def only_the_first_host_has_dane_and_is_down(domain, _):
+    """The guide lists this among the differences from direct delivery."""
+    domain.add_mx("first", preference=5, tlsa=DANE_EE).close()
+    domain.add_mx()
 
 
 # --- Imitations of large receivers, and mistakes seen in published policies ---

@@ -9,6 +9,7 @@ import datetime
 import hashlib
 import http.server
 import itertools
+import socket
 import ssl
 import threading
 from types import SimpleNamespace
@@ -24,6 +25,7 @@ from tests.support.world import add_address, attach
 
 SIGNED, UNSIGNED = "signed.example", "unsigned.example"
 WEB, SILENT = "203.0.113.99", "203.0.113.98"  # nothing has the second address
+MUTE = "203.0.113.95", "203.0.113.96"  # these take DNS queries and HTTPS connections, and never answer
 PEM = serialization.Encoding.PEM
 
 
@@ -67,6 +69,11 @@ class _PolicyRequest(http.server.BaseHTTPRequestHandler):
         if domain.hangs:
             self.rfile.read()
             return
+        if domain.has_endless_trailers:
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n")
+            while True:
+                self.wfile.write(b"X: " + b"y" * 4000 + b"\r\n")
+                domain.trailer_bytes += 4000
         self.send_response(200 if self.path == "/moved" else domain.status)
         self.send_header("Content-Type", "text/plain")
         self.send_header("Location", "/moved")
@@ -111,6 +118,7 @@ class Domain:
         self.announcement = ['TXT "v=STSv1; id=1"']  # the records at _mta-sts.NAME
         self.web_address, self.web_certificate = WEB, receivers.certify(f"mta-sts.{name}")
         self.policy, self.status, self.hangs, self.fetches = policy(f"mx.{name}"), 200, False, 0
+        self.has_endless_trailers, self.trailer_bytes = False, 0
 
     def add_mx(self, label="mx", certificate="valid", preference=10, tlsa=None):
         """Starts a server at LABEL.NAME. With certificate=None, it offers no STARTTLS.
@@ -133,6 +141,10 @@ class Domain:
         """Delegates LABEL.NAME to a name server that never answers."""
         self.records += [f"{label}.{self.name}. NS ns.{self.name}.", f"ns.{self.name}. A {SILENT}"]
 
+    def break_lookups(self, label):
+        """Makes every lookup below LABEL.NAME fail at once."""
+        self.records.append(f"{label}.{self.name}. NS nowhere.{self.name}.")
+
     def zone_lines(self):
         announcement = (f"_mta-sts.{self.name}. {record}" for record in self.announcement)
         return *self.records, *announcement, f"mta-sts.{self.name}. A {self.web_address}"
@@ -145,7 +157,12 @@ class Receivers:
     def __init__(self, world):
         self._world, self.domains, self._numbers = world, {}, itertools.count(100)
         self.machine = Machine("receivers", "receivers.outside.example")
-        attach(self.machine, "wan", WEB)
+        attach(self.machine, "wan", WEB, *MUTE)
+        with self.machine.network():
+            self._mute = [socket.create_server((address, 443), backlog=500) for address in MUTE]
+            for address in MUTE:
+                self._mute.append(socket.socket(type=socket.SOCK_DGRAM))
+                self._mute[-1].bind((address, 53))
         self.authority = issue(["authority.example"])
         PolicyHost(self.machine, WEB, self.domains)
 

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import socket
+import struct
 
 import pytest
 
@@ -23,9 +24,9 @@ from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, PUBLIC_NETWORK, add_address, attach
 from tests.systemd.sts_cases import BAD_CERTIFICATE, CASES, CLEAR, ENCRYPTED, NO_TLS, REASONS
-from tests.systemd.sts_receivers import UNSIGNED, PolicyHost, Receivers, policy
+from tests.systemd.sts_receivers import MUTE, SIGNED, UNSIGNED, PolicyHost, Receivers, policy
 
-pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
 LUZ, MARTA = "luz.example", "marta@luz.example"
 CACHE = f"/run/meshd-sts/{NET}"
@@ -33,6 +34,9 @@ AUTHORITY = "/usr/local/share/ca-certificates/lab.crt"
 PUBLIC_FRIEND = "203.0.113.97"  # in a VPN that uses a public range
 # Each of these gets a server without STARTTLS, and is used by one test.
 LABELS = "null alert cached corrected short burst locked evicts large tools loopback vpn friend".split()
+LABELS += "half_read full killed dead_address resolvers new_tools".split()
+# These get a healthy server, and are the harmless twins of the above.
+TWINS = "locked killed dead_address resolvers tools".split()
 
 
 class Lab(Community):
@@ -43,6 +47,13 @@ class Lab(Community):
         self.domains = {label: self.receivers.add_domain(label) for label in LABELS}
         for domain in self.domains.values():
             domain.add_mx(certificate=None)
+        self.twins = {label: self.receivers.add_domain(f"{label}-twin", SIGNED) for label in TWINS}
+        for domain in self.twins.values():
+            domain.add_mx()
+        self.domains["moved"] = self.receivers.add_domain("moved")
+        self.domains["moved"].add_mx("new")
+        for domain in self.pair("dead_address"):
+            domain.records.append(f"mta-sts.{domain.name}. A {MUTE[0]}")
         for name, (set_up, zone, _) in CASES.items():
             self.domains[name] = self.receivers.add_domain(name, zone)
             set_up(self.domains[name], self.receivers)
@@ -102,6 +113,21 @@ class Lab(Community):
     def attempt(self, domain, user="bob", sender=MARTA):
         self.send(domain, user, sender)
         return self.outcome(domain, user)
+
+    def pair(self, label):
+        """Returns a domain whose server offers no TLS, and its healthy twin."""
+        return self.domains[label], self.twins[label]
+
+    def attempt_all(self, domains, user="bob"):
+        for domain in domains:
+            self.send(domain, user)
+        return [self.outcome(domain, user) for domain in domains]
+
+    def age_last_fetch(self, domain, seconds):
+        """Changes `fetched_s` in the cached struct sts_entry."""
+        with open(self.vps.path(f"{CACHE}/{domain.name}"), "r+b") as file:
+            (fetched,) = struct.unpack("I", os.pread(file.fileno(), 4, 36))
+            os.pwrite(file.fileno(), struct.pack("I", fetched - seconds), 36)
 
 
 @pytest.fixture(scope="module")
@@ -209,12 +235,112 @@ def test_a_lookup_does_not_wait_for_busy_ones(lab):
         assert lab.attempt(lab.domains["stripped"], "busy") == NO_TLS
 
 
-def test_a_stuck_lookup_means_no_policy(lab):
-    domain = lab.domains["locked"]
-    with open(lab.vps.path(f"{CACHE}/{domain.name}"), "wb") as file:
-        os.fchmod(file.fileno(), 0o666)
-        fcntl.flock(file, fcntl.LOCK_EX)
-        assert lab.attempt(domain) == CLEAR
+def test_a_stuck_lookup_costs_no_policy(lab):
+    """SPEC 8.15. One domain has a cached policy that needs a refresh, and the others have none."""
+    domains = *lab.pair("locked"), lab.domains["cached"]
+    lab.domains["cached"].announcement = ['TXT "v=STSv1; id=3"']
+    lab.receivers.publish()
+    with contextlib.ExitStack() as stack:
+        for domain in domains:
+            file = stack.enter_context(open(lab.vps.path(f"{CACHE}/{domain.name}"), "ab"))
+            os.fchmod(file.fileno(), 0o666)
+            fcntl.flock(file, fcntl.LOCK_EX)
+        assert lab.attempt_all(domains, "locked") == [NO_TLS, ENCRYPTED, NO_TLS]
+
+
+def test_a_half_read_policy_does_not_replace_a_cached_one(lab):
+    domain = lab.domains["half_read"]
+    assert lab.attempt(domain) == NO_TLS
+    domain.announcement, domain.policy = ['TXT "v=STSv1; id=2"'], policy(f"mx.{domain.name}", max_age="soon")
+    lab.receivers.publish()
+    assert (lab.attempt(domain, "again"), domain.fetches) == (NO_TLS, 2)
+
+
+def test_fetches_again_while_no_host_is_listed(lab):
+    """SPEC 8.15"""
+    moved, healthy = domains = lab.domains["moved"], lab.domains["healthy"]
+    assert lab.attempt(moved) == BAD_CERTIFICATE
+    moved.policy = policy(f"new.{moved.name}")
+    assert (lab.attempt(moved, "early"), moved.fetches) == (BAD_CERTIFICATE, 1)
+    for domain in domains:
+        lab.age_last_fetch(domain, 300)
+    assert lab.attempt_all(domains, "later") == [ENCRYPTED, ENCRYPTED]
+    assert (moved.fetches, healthy.fetches) == (2, 1)
+
+
+def test_a_dead_address_of_the_policy_host_costs_no_policy(lab):
+    """The resolver rotates the addresses, so repeat until the dead one has come first."""
+    domains = lab.pair("dead_address")
+    for number in range(20):
+        assert lab.attempt_all(domains, f"bob{number}") == [NO_TLS, ENCRYPTED]
+        if lab.receivers.machine.sh(f"ss -Hnt 'src {MUTE[0]}:443'"):
+            return
+        lab.vps.sh(f"rm {CACHE}/dead-address*")
+    pytest.fail("the dead address was never tried")
+
+
+def test_endless_trailers_end_at_the_memory_limit(lab):
+    """The figure includes what the sockets had buffered."""
+    assert 0 < lab.domains["endless_trailers"].trailer_bytes < 32 << 20
+
+
+def test_a_killed_fetch_defers_the_mail(lab):
+    """SPEC 8.15. The kernel does this when memory runs out."""
+    domains = lab.pair("killed")
+
+    def kill_fetches():
+        for pid in lab.vps.sh("pgrep -u meshd-sts -x curl", check=False).split():
+            lab.vps.sh(f"kill -KILL {pid}", check=False)
+        return all(f"bob@{domain.name}" in lab.held() for domain in domains)
+
+    for domain in domains:
+        domain.hangs = True
+        lab.send(domain)
+    wait_until("the mail is deferred", kill_fetches, SECONDS, interval=0.1)
+    for domain in domains:
+        domain.hangs = False
+    assert lab.attempt_all(domains, "again") == [NO_TLS, ENCRYPTED]
+
+
+def test_a_full_file_system_costs_no_policy(lab):
+    domain = lab.domains["full"]
+    assert lab.attempt(domain) == NO_TLS
+    domain.announcement, domain.status = ['TXT "v=STSv1; id=2"'], 500
+    lab.receivers.publish()
+    in_relay = f"nsenter -m -t $(systemctl show -P MainPID {RELAY})"
+    file = f"{CACHE}/{domain.name}"
+    fill = f"exec <{file}; mount -t tmpfs -o size=1 tmpfs {CACHE}; cat >{file}; chown meshd-sts {file}"
+    lab.vps.sh(f"{in_relay} sh -ec '{fill}'")
+    try:
+        assert [lab.attempt(domain, user) for user in ("one", "two")] == [NO_TLS, NO_TLS]
+        assert domain.fetches == 3  # the failed fetch could not be recorded
+    finally:
+        lab.vps.sh(f"{in_relay} umount {CACHE}")
+
+
+def test_a_small_machine_runs_few_deliveries_and_keeps_each_policy(lab):
+    """192 MiB allow four deliveries, so the mail to the last two domains waits for a free process."""
+    slow = [lab.domains[name] for name in ("testing", "mode_none", "no_mx_lines", "web_page", "too_large")]
+    others = lab.domains["stripped"], lab.domains["healthy"]
+    lab.vps.write("/run/meminfo", "MemTotal: 196608 kB\n")
+    lab.vps.sh("mount --bind /run/meminfo /proc/meminfo; meshctl relay-config")
+    lab.vps.sh(f"systemctl stop {RELAY}; rm {' '.join(f'{CACHE}/{each.name}' for each in (*slow, *others))}")
+    lab.vps.sh(f"systemctl start {RELAY}")
+    wait_until("the exit listens", lambda: lab.vps.sh("ss -Hlnt 'sport = :2587'"))
+    counts = []
+
+    def have_all_left():
+        counts.append(int(lab.vps.sh("pgrep -cu meshd-sts -x curl", check=False)))
+        return all(len(domain.messages()) == 2 for domain in slow)
+
+    for domain in slow:
+        domain.hangs = True
+    recipients = (f"small@{domain.name}" for domain in (*slow, *others))
+    lab["luz"].run("sendmail", "-f", MARTA, *recipients, input="Subject: x\n\n")
+    wait_until("the slow domains have their mail", have_all_left, SECONDS, interval=0.2)
+    lab.vps.sh("umount /proc/meminfo")
+    assert max(counts) == 4
+    assert [lab.outcome(domain, "small") for domain in others] == [NO_TLS, ENCRYPTED]
 
 
 def test_fetches_no_policy_from_a_private_address(lab):
@@ -238,7 +364,7 @@ def test_fetches_no_policy_from_a_private_address(lab):
 
 def test_the_cache_is_private_bounded_and_in_memory(lab):
     assert lab.vps.sh(f"stat -c %U:%a {CACHE}; stat -f -c %T {CACHE}").split() == ["meshd-sts:700", "tmpfs"]
-    lab.vps.sh(f"cd {CACHE}; seq 1000 | xargs touch -d yesterday")
+    lab.vps.sh(f"cd {CACHE}; seq 1000 | xargs touch; touch -d '1 hour ago' healthy.*")
     assert lab.attempt(lab.domains["evicts"]) == NO_TLS
     names = os.listdir(lab.vps.path(CACHE))
     assert len(names) == 1000 and {lab.domains[each].name for each in ("evicts", "healthy")} <= set(names)
@@ -275,22 +401,22 @@ def test_doctor_repairs_an_upgrade_that_created_no_user(lab):
     assert lab.domains["healthy"].name in os.listdir(lab.vps.path(CACHE))
 
 
-def test_holds_nothing_without_curl(lab):
-    domain = lab.domains["tools"]
-    assert lab.attempt(domain) == NO_TLS
+def test_only_cached_policies_apply_without_curl(lab):
+    assert lab.attempt_all(lab.pair("tools")) == [NO_TLS, ENCRYPTED]
     with moved_away(lab.vps, "/usr/bin/curl"):
-        assert lab.attempt(domain, "curl") == CLEAR
+        domains = *lab.pair("tools"), lab.domains["new_tools"]
+        assert lab.attempt_all(domains, "curl") == [NO_TLS, ENCRYPTED, CLEAR]
         assert "apt install curl" in lab.vps.sh("meshctl doctor", check=False)
 
 
 @pytest.mark.remedy("doctor:exit_without_mta_sts")
-def test_holds_nothing_without_ca_certificates(lab):
-    domain = lab.domains["tools"]
+def test_only_cached_policies_apply_without_ca_certificates(lab):
+    domains = lab.domains["tools"], lab.domains["new_tools"]
     with moved_away(lab.vps, acme.TRUSTED):
-        assert lab.attempt(domain, "bundle") == CLEAR
+        assert lab.attempt_all(domains, "bundle") == [NO_TLS, CLEAR]
     lab.vps.sh("rm /etc/ssl/certs/*.0")
-    assert lab.attempt(domain, "directory") == CLEAR
+    assert lab.attempt_all(domains, "directory") == [NO_TLS, CLEAR]
     output = lab.vps.sh("meshctl doctor", check=False)
     lab.vps.sh(re.search(r"apt install ca-certificates\n +(.*)", output)[1])
-    assert lab.attempt(domain, "repaired") == NO_TLS
+    assert lab.attempt_all([domains[1], lab.twins["tools"]], "repaired") == [NO_TLS, ENCRYPTED]
     assert "MTA-STS" not in lab.vps.sh("meshctl doctor", check=False)

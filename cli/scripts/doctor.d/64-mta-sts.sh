@@ -2,7 +2,7 @@
 # shellcheck shell=sh
 #
 # Checks that an exit has the user that looks up MTA-STS policies, and the files that it needs to enforce them
-# (can_enforce() in agent/sts/server.c).
+# (can_fetch() in agent/sts/server.c).
 : || . "$share/variables.sh" # for shellcheck
 
 has_ca_certificates() {

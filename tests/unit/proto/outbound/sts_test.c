@@ -42,6 +42,7 @@ static void reads_the_id_from_a_record(void **state)
 	} cases[] = {
 	        {"v=STSv1; id=20190429T010101;", "20190429T010101"},
 	        {"v=STSv1;id=1", "1"},
+	        {"v=STSv1\t;\tid=1\t;", "1"},
 	        {"v=STSv1 ; other=x ;  id=2 ; id=3", "2"},
 	        {"v=STSv1; id=12345678901234567890123456789012", "12345678901234567890123456789012"},
 	        {"v=STSv1; id=123456789012345678901234567890123", ""},
@@ -67,15 +68,15 @@ static void refreshes_a_policy_before_it_expires(void **state)
 	struct sts_entry entry = {.id = ""};
 
 	(void)state;
-	assert_false(sts_needs_fetch(&entry, "", NOW_S));
+	assert_false(sts_needs_fetch(&entry, "", nullptr, 0, NOW_S));
 	fetch(&entry, "1", STS_MODE_ENFORCE, WEEK_S);
-	assert_false(sts_needs_fetch(&entry, "1", NOW_S + DAY_S - 1));
-	assert_true(sts_needs_fetch(&entry, "1", NOW_S + DAY_S));
+	assert_false(sts_needs_fetch(&entry, "1", nullptr, 0, NOW_S + DAY_S - 1));
+	assert_true(sts_needs_fetch(&entry, "1", nullptr, 0, NOW_S + DAY_S));
 	fetch(&entry, "1", STS_MODE_ENFORCE, 100);
-	assert_false(sts_needs_fetch(&entry, "1", NOW_S + 49));
-	assert_true(sts_needs_fetch(&entry, "1", NOW_S + 50));
+	assert_false(sts_needs_fetch(&entry, "1", nullptr, 0, NOW_S + 49));
+	assert_true(sts_needs_fetch(&entry, "1", nullptr, 0, NOW_S + 50));
 	fetch(&entry, "1", STS_MODE_ENFORCE, 0);
-	assert_false(sts_is_enforced(&entry, NOW_S) || sts_needs_fetch(&entry, "1", NOW_S));
+	assert_false(sts_is_enforced(&entry, NOW_S) || sts_needs_fetch(&entry, "1", nullptr, 0, NOW_S));
 }
 
 /* SPEC 8.15 */
@@ -88,9 +89,9 @@ static void a_failed_fetch_keeps_the_policy_and_delays_only_the_same_id(void **s
 	sts_note_fetch(&entry, "2", &failure, NOW_S);
 	assert_true(sts_is_enforced(&entry, NOW_S + WEEK_S - 1));
 	assert_false(sts_is_enforced(&entry, NOW_S + WEEK_S));
-	assert_false(sts_needs_fetch(&entry, "2", NOW_S + 299));
-	assert_true(sts_needs_fetch(&entry, "2", NOW_S + 300));
-	assert_true(sts_needs_fetch(&entry, "3", NOW_S));
+	assert_false(sts_needs_fetch(&entry, "2", nullptr, 0, NOW_S + 299));
+	assert_true(sts_needs_fetch(&entry, "2", nullptr, 0, NOW_S + 300));
+	assert_true(sts_needs_fetch(&entry, "3", nullptr, 0, NOW_S));
 	fetch(&entry, "3", STS_MODE_TESTING, WEEK_S);
 	assert_false(sts_is_enforced(&entry, NOW_S));
 }
@@ -110,7 +111,7 @@ static void passes_only_listed_and_safe_names_to_postfix(void **state)
 
 static void uses_dane_unless_a_listed_host_without_it_comes_first(void **state)
 {
-	struct sts_mx hosts[] = {{{"mx.far.test"}, 10, false}, {{"a.in.far.test"}, 10, true}};
+	struct sts_mx hosts[] = {{{"mx.far.test"}, 10, STS_MX_PLAIN}, {{"a.in.far.test"}, 10, STS_MX_DANE}};
 
 	(void)state;
 	assert_policy("dane-only", hosts, 2);
@@ -120,7 +121,51 @@ static void uses_dane_unless_a_listed_host_without_it_comes_first(void **state)
 	assert_policy("dane-only", hosts, 2);
 }
 
+/* SPEC 8.15 */
+static void a_host_that_postfix_skips_has_no_say(void **state)
+{
+	struct sts_mx hosts[] = {
+	        {{"mx.far.test"}, 5, STS_MX_UNREACHABLE}, {{"a.in.far.test"}, 10, STS_MX_DANE}};
+
+	(void)state;
+	assert_policy("dane-only", hosts, 2);
+	assert_policy(SECURE, hosts, 1);
+	hosts[0].kind = STS_MX_UNKNOWN;
+	assert_policy("dane-only", hosts, 2);
+	assert_policy("dane-only", hosts, 1);
+	hosts[1].kind = STS_MX_PLAIN;
+	assert_policy(SECURE ":a.in.far.test", hosts, 2);
+}
+
+static void fetches_every_five_minutes_while_no_host_is_listed(void **state)
+{
+	const struct sts_mx hosts[] = {{.name = {"new.far.test"}}, {.name = {"mx.far.test"}}};
+	struct sts_entry entry = {};
+
+	(void)state;
+	assert_false(sts_needs_fetch(&entry, "", hosts, 1, NOW_S));
+	fetch(&entry, "1", STS_MODE_ENFORCE, WEEK_S);
+	assert_false(sts_needs_fetch(&entry, "1", hosts, 1, NOW_S + 299));
+	assert_true(sts_needs_fetch(&entry, "1", hosts, 1, NOW_S + 300));
+	assert_true(sts_needs_fetch(&entry, "", hosts, 1, NOW_S + 300));
+	assert_false(sts_needs_fetch(&entry, "1", hosts, 2, NOW_S + 300));
+	assert_false(sts_needs_fetch(&entry, "1", hosts, 0, NOW_S + 300));
+	sts_note_fetch(&entry, "1", &failure, NOW_S + 300);
+	assert_false(sts_needs_fetch(&entry, "1", hosts, 1, NOW_S + 599));
+	fetch(&entry, "1", STS_MODE_TESTING, WEEK_S);
+	assert_false(sts_needs_fetch(&entry, "1", hosts, 1, NOW_S + 300));
+}
+
+/* The cache's files outlast an upgrade. */
+static void the_cache_layout_is_stable(void **state)
+{
+	(void)state;
+	assert_int_equal(offsetof(struct sts_entry, next_fetch_s), 40);
+	assert_int_equal(offsetof(struct sts_entry, patterns), 56 + sizeof(size_t));
+}
+
 UNIT_MAIN(T(reads_the_id_from_a_record), T(refreshes_a_policy_before_it_expires),
         T(a_failed_fetch_keeps_the_policy_and_delays_only_the_same_id),
         T(passes_only_listed_and_safe_names_to_postfix),
-        T(uses_dane_unless_a_listed_host_without_it_comes_first))
+        T(uses_dane_unless_a_listed_host_without_it_comes_first), T(a_host_that_postfix_skips_has_no_say),
+        T(fetches_every_five_minutes_while_no_host_is_listed), T(the_cache_layout_is_stable))

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later
+ *
+ * Which MTA-STS policies are well formed, and what is read from the others.
+ */
+#include "tests/unit/support/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/jobs/sts_policy.h"
+
+/* Reads a policy with one good host and `lines`. An audit always gets at least that host. */
+static bool is_well_formed(const char *lines)
+{
+	struct tls_audit tls = {};
+	char text[200];
+
+	snprintf(text, sizeof text, "version: STSv1\nmode: enforce\nmx: good.test\n%s", lines);
+	bool result = sts_policy_read(&tls, text, TLS_HOSTS_MAX);
+
+	assert_int_equal(tls.sts_mode, STS_MODE_ENFORCE);
+	assert_non_null(tls_audit_find_host(&tls, "good.test"));
+	free(tls.hosts);
+	return result;
+}
+
+static void tolerates_what_has_only_one_meaning(void **state)
+{
+	static const char *const cases[] = {"max_age:1", "MAX_AGE: 1 \r\nMX:\t*.A--B.test\t\r\n\r\n",
+	        "max_age: 99999999999999999999999", "max_age: 1\nmax_age: soon", "max_age: 1 # a second",
+	        "max_age: 1\nmx: a.test # new", "max_age: 1\nmx: 192.0.2.1\nmx: localhost",
+	        "max_age: 1\n# mx: 10 a.test\nmxs: 10 a\nnot a field"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		if (!is_well_formed(cases[i]))
+			fail_msg("%s", cases[i]);
+	}
+}
+
+static void reports_a_value_that_cannot_be_read(void **state)
+{
+	static const char *const ages[] = {"", "-1", "1 week", "1w", "86,400", "\"1\""};
+	static const char *const hosts[] = {"mx:", "mx: 10 a.test", "mx: a.test b.test", "mx: a.test,b.test",
+	        "mx: a.test.", "mx: .a.test", "mx: *", "mx: mx*.a.test", "mx: a.test:25", "mx: a_b.test",
+	        "mx: -a.test", "mx: a.test\rmx: b.test", " mx: a.test", "mx : a.test", "mx a.test"};
+	char lines[100];
+
+	(void)state;
+	assert_false(is_well_formed(""));
+	for (size_t i = 0; i < ARRAY_COUNT(ages); i++) {
+		snprintf(lines, sizeof lines, "max_age: %s\n", ages[i]);
+		if (is_well_formed(lines))
+			fail_msg("%s", lines);
+	}
+	for (size_t i = 0; i < ARRAY_COUNT(hosts); i++) {
+		snprintf(lines, sizeof lines, "max_age: 1\n%s\n", hosts[i]);
+		if (is_well_formed(lines))
+			fail_msg("%s", lines);
+	}
+}
+
+UNIT_MAIN(T(tolerates_what_has_only_one_meaning), T(reports_a_value_that_cannot_be_read))
