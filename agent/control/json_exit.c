@@ -47,6 +47,7 @@ void json_add_exit(json_t *status, const struct core *core)
 	set_flag(object, "carries_bounces", report.carries_bounces);
 	set_text(object, "port", exit_port_keywords[report.port]);
 	set_text(object, "names", exit_names_keywords[report.names]);
+	set_text(object, "dane", exit_dane_keywords[core_view_exit_dane(core)]);
 	set_address(object, "address", &report.source);
 	set_optional_text(object, "helo", report.helo.text);
 	set_optional_text(object, "ptr", report.ptr.text);

@@ -489,30 +489,6 @@ struct dns_answer dns_query_resolver(struct dns_client *client, const char *name
 	return dns_answer_of(response, DNS_FROM_RESOLVER);
 }
 
-/* Sends the same query as Postfix's dnssec_probe. */
-bool dns_test_validation(struct dns_client *client, struct address *unvalidating)
-{
-	ldns_pkt *query = create_query(client, ".", LDNS_RR_TYPE_NS, true);
-	bool has_answer = false;
-
-	ldns_pkt_set_edns_udp_size(query, EDNS_UDP_SIZE);
-	ldns_pkt_set_edns_do(query, true);
-	client->resolver_count = 0;
-	read_resolv_conf(client);
-	unvalidating->length = 0;
-	for (unsigned i = 0; i < client->resolver_count && unvalidating->length == 0; i++) {
-		const struct address *resolver = &client->resolvers[i].address;
-		ldns_pkt *response = query_server(client, resolver, DNS_UDP, query);
-
-		has_answer |= response != NULL;
-		if (response != NULL && !ldns_pkt_ad(response))
-			*unvalidating = *resolver;
-		ldns_pkt_free(response);
-	}
-	ldns_pkt_free(query);
-	return has_answer;
-}
-
 /* --- Authoritative servers --- */
 
 bool dns_address_is_ours(const struct settings *settings, const struct address *address)

@@ -107,12 +107,6 @@ bool dns_client_start(struct dns_client *client, const struct config *config, in
         struct dns_client *client, const char *name, ldns_rr_type type);
 
 /*
- * Switches to the resolvers in /etc/resolv.conf, which Postfix uses, and tests whether they validate DNSSEC.
- * Sets `*unvalidating` to the first that doesn't, if any. Returns false if none answers.
- */
-bool dns_test_validation(struct dns_client *client, struct address *unvalidating);
-
-/*
  * Returns true if `server` is an IPv4 address to which this machine has no route. Always false on a relay or
  * a publisher, which must not fall back to a resolver's cache.
  */

@@ -4,7 +4,7 @@
  * starts them, so their schemas are not in proto/jobs.c.
  *
  *   helo-name     {} -> {helo_name}: see helo_name_get().
- *   dnssec-check  {} -> {unvalidating}: see dns_test_validation().
+ *   dnssec-check  {address} -> {unvalidating}: see exit_dane_test_resolvers().
  *   mx-key-check  {routes, pool_hosts, pin, next_pin, key_age_s, published_s} -> {rollover, obstacles}:
  *                 whether the relay may switch to its next key (key_rollover.h), and which names prevent it.
  *   smtp-check    {address, port, domains} -> {refusal}: the first 5xx reply to RCPT for postmaster at

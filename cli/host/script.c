@@ -8,6 +8,7 @@
 
 #include "cli/common/net_option.h"
 #include "cli/host/public_address.h"
+#include "cli/host/resolv_conf.h"
 #include "proto/util/assert.h"
 #include "proto/util/buffer.h"
 #include "store/codec/job_codec.h"
@@ -156,6 +157,20 @@ static void define_variables(FILE *out, const struct cli *cli, const struct conf
 
 /* --- Setup scripts --- */
 
+static void define_exit_variables(FILE *out, const struct cli *cli)
+{
+	struct resolv_conf conf = resolv_conf_inspect(RESOLV_CONF_PATH);
+	char forwarders[RESOLV_CONF_SERVERS_MAX * sizeof(struct address_text) + 1] = "";
+	size_t used = 0;
+
+	for (unsigned i = 0; i < conf.forwarder_count; i++)
+		used += (size_t)snprintf(forwarders + used, sizeof forwarders - used, "%s%s",
+		        i > 0 ? " " : "", address_text(&conf.forwarders[i]).text);
+	define(out, "resolv_conf_kind", resolv_conf_keywords[conf.kind]);
+	define(out, "forwarders", forwarders);
+	define(out, "is_interactive", cli_is_interactive(cli) ? "yes" : "no");
+}
+
 static bool write_script(FILE *out, const char *name)
 {
 	struct path path = script_path(name);
@@ -202,6 +217,8 @@ enum exit_status script_write_setup(
 	snprintf(part_script, sizeof part_script, "setup/%s.sh", part);
 	fputs("#!/bin/sh\n", out);
 	define_variables(out, cli, config);
+	if (strcmp(part, "exit") == 0)
+		define_exit_variables(out, cli);
 	fputs("{\n", out);
 	if (!write_library(out) || !write_script(out, part_script))
 		return EXIT_FAILED;

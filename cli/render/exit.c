@@ -41,6 +41,15 @@ static void print_sender(FILE *out, const json_t *sender, long long limit)
 	print_quotation(out, 2 * INDENT, reason_label(sender).text);
 }
 
+void print_exit_note(FILE *out, const json_t *view)
+{
+	if (field_equals(view, "dane", "off"))
+		fprintf(out, "\n%s\n",
+		        _("Note: DANE is off, because this exit's resolver does not validate DNSSEC.\n"
+		          "To turn it on, run:\n"
+		          "  meshctl setup exit"));
+}
+
 void print_exit(FILE *out, const json_t *view)
 {
 	const json_t *senders = json_object_get(view, "senders");

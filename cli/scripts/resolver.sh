@@ -3,30 +3,24 @@
 #
 # An exit enforces DANE only if its resolver validates DNSSEC. `setup exit` and `doctor` share this test.
 
-# find_unvalidating_resolver: prints the address of a resolver that doesn't validate, if there is one. Fails
-# if no resolver answers.
+# find_unvalidating_resolver [ADDRESS]: tests the resolver at ADDRESS, or else those in resolv.conf. Prints
+# the address of one that doesn't validate, if there is one. Fails if lookups fail.
 find_unvalidating_resolver() {
-	resolver_check=$(echo '{}' | meshd_job dnssec-check 2>/dev/null) || return
+	resolver_request='{}'
+	[ $# = 0 ] || resolver_request="{\"address\": \"$1\"}"
+	resolver_check=$(echo "$resolver_request" | meshd_job dnssec-check 2>/dev/null) || return
 	printf %s "$resolver_check" | jq -r '.unvalidating // empty' | tr -cd '0-9a-f.:'
 }
 
-# print_resolver_fix ADDRESS
-print_resolver_fix() {
-	case $1 in
-	127.0.0.53)
-		info "On the host, turn on validation in systemd-resolved:"
-		cat <<'END'
-  mkdir -p /etc/systemd/resolved.conf.d
-  printf '[Resolve]\nDNSSEC=yes\n' >/etc/systemd/resolved.conf.d/dnssec.conf
-  systemctl restart systemd-resolved
-END
-		info "If lookups then fail, your provider's resolver lacks DNSSEC support. Delete that file \
-			and restart the service again."
-		;;
-	*)
-		info "List only validating resolvers in /etc/resolv.conf."
-		ss -Hlnu 'sport = :53' | grep -qE ' (127.0.0.1|0.0.0.0|[*]):53 ' ||
-			info "To run your own, install the package unbound and use \"nameserver 127.0.0.1\"."
-		;;
-	esac
+# print_resolver_steps: explains how to turn on validation where setup cannot.
+print_resolver_steps() {
+	if in_image; then
+		info "To turn on DANE, set up a validating resolver on the host, such as unbound or
+			systemd-resolved with DNSSEC=yes. List only that resolver in the host's
+			/etc/resolv.conf, then restart this container."
+	else
+		info "To turn on DANE, list only resolvers that validate DNSSEC in /etc/resolv.conf,
+			or in the settings of the program that writes it. Then run:
+			  meshctl check"
+	fi
 }

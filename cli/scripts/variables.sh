@@ -47,6 +47,11 @@ export outbound_limit   # recipients per friend per day; 0 if this is not an exi
 export is_dedicated     # yes if this server has no domains and at most one friend; otherwise no
 export disk_free_min_mb # a disk with less free space counts as full
 
+# Only for setup/exit.sh:
+export resolv_conf_kind # managed, plain, stub or uplink; see cli/host/resolv_conf.h
+export forwarders       # the addresses of the remote servers in resolv.conf
+export is_interactive   # yes if setup may ask questions; otherwise no
+
 # --- Shared between scripts, and described in the file named ---
 
 export tab newline                                                                    # lib.sh
@@ -55,6 +60,8 @@ export acme_options                                                             
 export vpn_interface vpn_directory vpn_unit tinc_drop_in                              # lib.d/vpn.sh
 export relay_unit relay_config relay_queue relay_data relay_certificate HAIRPIN_TABLE # lib.d/relay.sh
 export relay_sts_cache rollback_file                                                  # lib.d/relay.sh
+export resolver_journal RESOLV_CONF RESOLVED_STUB_FILE DISABLED                       # lib.d/resolver.sh
+export UNBOUND_FILE UNBOUND_ADDRESS                                                   # lib.d/resolver.sh
 export depth status vpn_device is_slow needs                                          # doctor.sh
 export firewall_fix front_end is_undecided                                            # firewall.sh
 export name_server software server_program account nsd_conf knot_conf                 # name-server.sh

@@ -20,3 +20,8 @@ static const struct field names_result_fields[] = {
         FIELD(FIELD_STRING, struct exit_names_result, ptr, 0, .is_optional = true),
 };
 const struct schema exit_names_result_schema = {SCHEMA(struct exit_names_result, names_result_fields)};
+
+static const struct field dane_result_fields[] = {
+        FIELD(FIELD_OPTIONAL_ADDRESS, struct exit_dane_result, unvalidating, 0),
+};
+const struct schema exit_dane_result_schema = {SCHEMA(struct exit_dane_result, dane_result_fields)};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Requests and results for an exit's two self-checks (SPEC 8.15).
+ * Requests and results for an exit's self-checks (SPEC 8.15).
  */
 #pragma once
 
@@ -35,4 +35,12 @@ struct exit_names_result {
 	char ptr[DOMAIN_LENGTH_MAX + 1];  /* "" if there is no PTR record */
 };
 
-extern const struct schema exit_port_request_schema, exit_port_result_schema, exit_names_result_schema;
+/* --- JOB_EXIT_DANE --- */
+
+/* The job fails if the test is inconclusive. */
+struct exit_dane_result {
+	struct address unvalidating; /* a resolver that doesn't validate DNSSEC; empty if all do */
+};
+
+extern const struct schema exit_port_request_schema, exit_port_result_schema, exit_names_result_schema,
+        exit_dane_result_schema;

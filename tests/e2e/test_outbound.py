@@ -14,12 +14,12 @@ import pytest
 
 from tests.e2e import homes, outbound_setup
 from tests.e2e.outbound_setup import SETUP
-from tests.support import dns_table, dnssec, schema, smtp
+from tests.support import dns_table, schema, smtp
 from tests.support.build import SOURCE
 from tests.support.community import CONF, INGRESS, RELAY, RELAY_LOG, SECONDS, Community, finding_names
 from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, provider_hostname
+from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, provider_hostname
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
@@ -669,20 +669,3 @@ def test_a_former_exit_is_a_warning_until_spf_drops_it(community, luz):
     term = re.search(r"remove (ip4:\S+)", check_for(community, "spf_lists_former_exit")["remedy"])[1]
     community.set_zone(LUZ, community.zones[LUZ].replace(term, ""))
     check_until_gone(community, "spf_lists_former_exit")
-
-
-@pytest.mark.remedy("doctor:exit_without_dane")
-def test_stock_systemd_resolved_does_not_validate(community):
-    vps = community["vps"]
-    dnssec.sign_world(community)
-    assert "DNSSEC" not in vps.sh("meshctl doctor", check=False)
-    vps.add_packages("systemd-resolved")
-    vps.write("/etc/systemd/resolved.conf.d/dhcp.conf", f"[Resolve]\nDNS={RESOLVER}\n")
-    anchor = community.signer.ds(".").split()[-4:]
-    vps.write("/etc/dnssec-trust-anchors.d/lab.positive", f". IN DS {' '.join(anchor)}\n")
-    vps.sh("getent passwd systemd-resolve || useradd -r -U systemd-resolve")
-    vps.sh("[ -s /etc/machine-id ] || systemd-machine-id-setup; systemctl start systemd-resolved")
-    vps.write("/etc/resolv.conf", "nameserver 127.0.0.53\n")
-    output = community.wait_for_output("vps", "meshctl doctor", "127.0.0.53 does not validate")
-    vps.sh(re.search(r"mkdir .*restart systemd-resolved", output, re.S)[0])
-    wait_until("it validates", lambda: "DNSSEC" not in vps.sh("meshctl doctor", check=False), SECONDS, 2)

@@ -14,6 +14,8 @@ PORTABLE = re.compile(
     r"""/(etc|var/lib|var/spool)/meshd.*  # our own
     | /etc/(aliases|default/grub|dnsmasq\.d/.*|resolv\.conf|(sysctl\.d|systemd|tinc|wireguard)(/.*)?)
     | /etc/nsswitch\.conf
+    | (/usr)?/lib/systemd/resolv\.conf
+    | /etc/(unbound/.*|dhcp/.*|dhcpcd\.enter-hook)  # `setup exit` uses them only on a system with apt
     | /etc/yunohost/.*
     | /var/(log/journal/.*|spool)
     | /usr(/local)?/s?bin  # parts of PATH

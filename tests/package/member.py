@@ -10,7 +10,7 @@ import subprocess
 from tests.package.system import System
 from tests.support import container, sandbox
 from tests.support.build import SOURCE
-from tests.support.dnssec import ROOT_KEY
+from tests.support.dnssec import ROOT_KEY, install_resolved_anchor
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, LAB_HINTS, PUBLIC_NETWORK, RESOLVER, ROOT_HINTS, attach
 
@@ -66,6 +66,7 @@ class Member(System):
         for path, text in {ROOT_KEY: world.signer.ds("."), ROOT_HINTS: LAB_HINTS}.items():
             self.sh(f"dpkg-divert --local --no-rename {path}")
             self.write(path, text)
+        install_resolved_anchor(self, world.signer)
 
     def connect(self):
         """Attaches the public address, first removing any bridge port left from the previous boot."""

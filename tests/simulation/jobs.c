@@ -542,6 +542,7 @@ void job_run(
 	        [JOB_HELO_LOOKUP] = run_noop,
 	        [JOB_EXIT_PORT] = run_noop,
 	        [JOB_EXIT_NAMES] = run_noop,
+	        [JOB_EXIT_DANE] = run_noop,
 	        [JOB_SPF_LOOKUP] = run_noop,
 	        [JOB_EXIT_HOST] = run_noop,
 	        [JOB_LIST_MESSAGES] = run_noop,

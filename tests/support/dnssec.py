@@ -50,6 +50,13 @@ class Signer:
         machine.run("mount", "--bind", "/etc/root.key", ROOT_KEY)
 
 
+def install_resolved_anchor(machine, signer):
+    """systemd-resolved has the real root key built in."""
+    machine.write(
+        "/etc/dnssec-trust-anchors.d/lab.positive", f". IN DS {' '.join(signer.ds('.').split()[-4:])}\n"
+    )
+
+
 def sign_world(world):
     """Signs the root and all zones below it except the pool, and enables validation in the resolver."""
     world.signer = Signer(world.registrar)

@@ -11,6 +11,7 @@ DNS and the mail server get only the changes that meshctl prints. The outside ac
 The build is installed from source; tests/package covers `apt install`.
 """
 
+import json
 import os
 import re
 import shutil
@@ -191,10 +192,11 @@ def test_the_last_step_removes_the_old_mx(story):
     assert step("## Quick start", "README.md") == [each for each in story.executed if "meshctl" in each[1]]
 
 
-def test_the_doctor_only_notes_the_exits_stock_resolver(story):
-    story["home"].type("meshctl doctor", "found no problems")
-    output = story["vps"].type("meshctl doctor; echo exit=$?", "does not validate DNSSEC", "exit=0")
-    assert output.count("Note:") == 1 and "Problem:" not in output
+def test_dane_is_on_and_the_doctor_finds_nothing(story):
+    assert "Turn on DNSSEC in systemd-resolved" in story["vps"].transcript
+    assert json.loads(story["vps"].sh("meshctl --json status"))["exit"]["dane"] == "on"
+    for name in ("home", "vps"):
+        story[name].type("meshctl doctor", "found no problems")
 
 
 def write(story, recipient, subject):

@@ -55,6 +55,11 @@ die() {
 	exit 1
 }
 
+# is_yes ANSWER: succeeds if the operator's answer to a question means yes.
+is_yes() {
+	printf '%s\n' "$1" | grep -qixE ' *(y|yes|s|si|sí) *'
+}
+
 # quote_lines <TEXT: marks each line as another program's output, unless it is marked already.
 quote_lines() {
 	printable | sed '/^  > /!s/^/  > /'

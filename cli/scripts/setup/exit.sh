@@ -2,10 +2,10 @@
 # shellcheck shell=sh
 #
 # meshctl setup exit [LIMIT]: makes this server an exit, which sends friends' outbound mail (SPEC 8.15). Every
-# exit is a relay, so this runs relay.sh with one extra step.
+# exit is a relay, so this runs relay.sh with a few extra steps.
 : || . "$share/variables.sh" # for shellcheck
 set -eu
-. "$share/resolver.sh"
+. "$share/setup/resolver.sh"
 
 DEFAULT_LIMIT=200
 [ "$is_dedicated" = no ] || DEFAULT_LIMIT=2000
@@ -38,16 +38,6 @@ warn_of_dkim_signer() {
 		Otherwise a friend could get mail signed as you. The defaults are safe."
 }
 
-advise_resolver() {
-	if ! resolver=$(find_unvalidating_resolver); then
-		announce "DNSSEC validation was not checked because no resolver responded."
-	elif [ -n "$resolver" ]; then
-		announce "Note: the resolver %s doesn't validate DNSSEC, so this exit delivers
-			mail without checking DANE.
-			%s" "$resolver" "$(print_resolver_fix "$resolver")"
-	fi
-}
-
 wait_for_outbound_port() {
 	tries=$WAIT_TRIES
 	until smtp_check 127.0.0.1 "$OUTBOUND_PORT" >/dev/null; do
@@ -68,8 +58,15 @@ advise_firewall() {
 	ask_to_run "$firewall_fix"
 }
 
+# plan_new_exit: called by relay.sh for the dry run on a machine where `init` has yet to run.
+plan_new_exit() {
+	plan_change "Send their outbound mail, to at most %s recipients a day each." "$outbound_limit" || :
+	plan_new_resolver
+}
+
 # set_up_exit: called by relay.sh once the relay is running.
 set_up_exit() {
+	set_up_resolver # first, so that no mail leaves without DANE
 	part='exit'
 	ensure_setting outbound_limit "$outbound_limit"
 	ensure_setting outbound_bounces yes
@@ -77,7 +74,6 @@ set_up_exit() {
 	[ "$missing" = yes ] || [ "$check" = no ] || return 0
 	if [ "$is_dedicated" = no ] || [ -n "$domains" ]; then # this run may have added domains
 		print_exit_risks
-		advise_resolver
 	fi
 	[ -z "$domains" ] || warn_of_dkim_signer
 	[ "$missing" = yes ] && [ "$check" = no ] || return 0

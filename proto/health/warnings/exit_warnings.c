@@ -17,10 +17,13 @@ static void check_names(struct warning_scan *scan)
 void exit_warnings_add(struct warning_scan *scan)
 {
 	const struct exit_port_test *port = scan->inputs->exit_port;
+	const struct exit_dane *dane = scan->inputs->exit_dane;
 
 	if (!settings_is_exit(scan->settings))
 		return;
 	if (port->state == EXIT_PORT_BLOCKED)
 		warning_add(scan, FINDING_EXIT_PORT_BLOCKED, NULL, &port->reason);
+	if (dane->state == EXIT_DANE_STOPPED)
+		warning_add(scan, FINDING_EXIT_DANE_STOPPED, NULL, NULL)->address = dane->unvalidating;
 	check_names(scan);
 }

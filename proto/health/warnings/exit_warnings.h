@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * An exit's warnings about its own outgoing port 25, PTR record and HELO name (SPEC 8.15). Pure.
+ * An exit's warnings about its own outgoing port 25, PTR record, HELO name and resolver (SPEC 8.15). Pure.
  */
 #pragma once
 

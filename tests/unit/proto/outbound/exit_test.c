@@ -9,6 +9,7 @@
 
 static struct exit_port_result port;
 static struct exit_names_result names;
+static struct exit_dane_result dane;
 static enum failure resolver_failure;
 
 static void answer_tests(enum node_index node, struct job_result *result)
@@ -19,6 +20,10 @@ static void answer_tests(enum node_index node, struct job_result *result)
 		result->exit_port = port;
 	if (result->type == JOB_EXIT_NAMES)
 		result->exit_names = names;
+	if (result->type == JOB_EXIT_DANE && resolver_failure != FAILURE_NONE)
+		job_result_fail(result, JOB_ERROR_FAILED, failure_reason(resolver_failure));
+	else if (result->type == JOB_EXIT_DANE)
+		result->exit_dane = dane;
 }
 
 static void set_limit(unsigned limit)
@@ -110,7 +115,58 @@ static void an_exit_defers_while_the_system_resolver_stays_down(void **state)
 	assert_int_equal(verdict_after(FAILURE_NONE, 10), OUTBOUND_OK);
 }
 
+static void assert_dane(enum exit_dane_state expected)
+{
+	cluster_view(EVA);
+	assert_int_equal(core_view_exit_dane(cluster.nodes[EVA].core), expected);
+	assert_int_equal(
+	        cluster_warning(EVA, FINDING_EXIT_DANE_STOPPED) != nullptr, expected == EXIT_DANE_STOPPED);
+}
+
+/* SPEC 8.15 */
+static void an_exit_warns_only_if_validation_has_worked_and_has_stopped(void **state)
+{
+	(void)state;
+	dane.unvalidating = loopback_address;
+	set_limit(5);
+	assert_dane(EXIT_DANE_OFF);
+
+	dane.unvalidating.length = 0;
+	set_limit(6);
+	assert_dane(EXIT_DANE_ON);
+	resolver_failure = FAILURE_NO_SYSTEM_RESOLVER;
+	set_limit(5);
+	assert_dane(EXIT_DANE_ON);
+	resolver_failure = FAILURE_NONE;
+
+	dane.unvalidating = loopback_address;
+	cluster_reboot(EVA);
+	cluster_run(20);
+	assert_dane(EXIT_DANE_STOPPED);
+
+	set_limit(0);
+	cluster_reboot(EVA);
+	set_limit(5);
+	assert_dane(EXIT_DANE_OFF);
+}
+
+/* SPEC 8.15 */
+static void an_exit_tests_validation_daily_and_sooner_after_it_stops(void **state)
+{
+	(void)state;
+	dane.unvalidating.length = 0;
+	set_limit(5);
+	dane.unvalidating = loopback_address;
+	cluster_wait(24 * 3600);
+	assert_dane(EXIT_DANE_STOPPED);
+	dane.unvalidating.length = 0;
+	cluster_wait(2 * 3600);
+	assert_dane(EXIT_DANE_ON);
+}
+
 UNIT_MAIN(CLUSTER_TEST(exit_reports_only_to_members_that_select_it),
         CLUSTER_TEST(report_expires_unless_refreshed),
         CLUSTER_TEST(an_exit_warns_of_a_blocked_port_and_of_a_wrong_name),
-        CLUSTER_TEST(an_exit_defers_while_the_system_resolver_stays_down))
+        CLUSTER_TEST(an_exit_defers_while_the_system_resolver_stays_down),
+        CLUSTER_TEST(an_exit_warns_only_if_validation_has_worked_and_has_stopped),
+        CLUSTER_TEST(an_exit_tests_validation_daily_and_sooner_after_it_stops))
