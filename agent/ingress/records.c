@@ -18,6 +18,7 @@ enum {
 	MESSAGE_LOG_MAX = 32 * 1024 * 1024, /* rotate after about 70,000 lines */
 	/* Listing blocks the ingress, so pause a second for this many messages, which take 0.1 s to list. */
 	LISTED_PER_PAUSE_S = 5000,
+	UNREADABLE_PAUSE_S = 2, /* added to that pause after a failed read */
 };
 
 static void index_message(void *context, struct quarantine_envelope envelope, bool has_content)
@@ -28,28 +29,97 @@ static void index_message(void *context, struct quarantine_envelope envelope, bo
 	        context, first->id, first->time_s, has_content ? first->size : 0, envelope.count);
 }
 
+static void index_released_copy(void *context, struct quarantine_envelope envelope, bool has_content)
+{
+	struct ingress *ingress = context;
+	const struct message_record *first = &envelope.records[0];
+	bool uses_space = has_content && !quarantine_index_has(&ingress->quarantine, first->id);
+
+	quarantine_index_add(&ingress->released, first->id, quarantine_latest_time(envelope),
+	        uses_space ? first->size : 0, envelope.count);
+}
+
+/* Rebuilds both indexes. Returns the errno of a failed read, or 0. */
+static int reindex(struct ingress *ingress)
+{
+	struct quarantine_index index = {};
+	int error = quarantine_list(&ingress->paths, AREA_HELD, index_message, &index).error;
+
+	/* If nothing could be read, the old index is the best that we know. */
+	if (error != 0 && index.count == 0)
+		return error;
+	quarantine_index_fini(&ingress->quarantine);
+	ingress->quarantine = index;
+	quarantine_index_fini(&ingress->released);
+	int released_error =
+	        quarantine_list(&ingress->paths, AREA_RELEASED, index_released_copy, ingress).error;
+
+	return error != 0 ? error : released_error;
+}
+
 static void reindex_if_changed(struct ingress *ingress)
 {
-	struct quarantine_index index = {.count = 0};
+	struct reason *reported = &ingress->status.quarantine_error;
 	/* Read before listing, since meshctl may still be deleting. */
 	uint64_t stamp = quarantine_stamp(&ingress->paths);
 
 	ingress->is_index_stale |= ingress->quarantine_stamp != stamp;
-	if (!ingress->is_index_stale || ingress_now_ms(ingress) < ingress->reindex_ms)
+	if ((!ingress->is_index_stale && !reason_is_set(reported)) ||
+	        ingress_now_ms(ingress) < ingress->reindex_ms)
 		return;
-	if (!quarantine_list(&ingress->paths, index_message, &index) && errno != ENOENT)
-		return;
-	quarantine_index_fini(&ingress->quarantine);
-	ingress->quarantine = index;
+	int error = reindex(ingress);
+	struct reason reason = error != 0 ? text_reason(strerror(error)) : NO_REASON;
+	int64_t pause_s = (ingress->quarantine.count + ingress->released.count) / LISTED_PER_PAUSE_S;
+
+	if (!reason_equal(reported, &reason)) {
+		*reported = reason;
+		ingress->is_status_dirty = true;
+		ingress->summary_stamp = 0; /* a change of owner leaves the stamp as it is */
+	}
 	ingress->quarantine_stamp = stamp;
 	ingress->is_index_stale = false;
-	ingress->reindex_ms = ingress_now_ms(ingress) + (int64_t)(index.count / LISTED_PER_PAUSE_S) * 1000;
+	ingress->reindex_ms =
+	        ingress_now_ms(ingress) + (pause_s + (error != 0 ? UNREADABLE_PAUSE_S : 0)) * 1000;
+}
+
+/* Deletes `item`, a released copy. Its release is already in the log. */
+static bool drop_released_copy(struct ingress *ingress, const struct quarantine_item *item)
+{
+	if (!quarantine_delete(&ingress->paths, AREA_RELEASED, item->id))
+		return false;
+	quarantine_index_remove(&ingress->released, item);
+	return true;
+}
+
+static void expire_released_copies(struct ingress *ingress)
+{
+	const struct quarantine_index *released = &ingress->released;
+	int64_t limit_s = time(NULL) - RELEASED_COPY_S;
+
+	/* A stale index may not show that a copy was released again. */
+	for (unsigned i = released->count; i-- > 0 && !ingress->is_index_stale;) {
+		if (released->items[i].time_s < limit_s && !drop_released_copy(ingress, &released->items[i]))
+			return;
+	}
+}
+
+/* Deletes the oldest released copies until they take no room that a new message needs. */
+static void evict_released_copies(struct ingress *ingress, uint64_t wanted_bytes)
+{
+	while (ingress->released.count > 0 && quarantine_index_is_crowded(&ingress->quarantine,
+	                                              &ingress->released, ingress->settings->quarantine_mib,
+	                                              quarantine_disk_space(&ingress->paths), wanted_bytes)) {
+		if (!drop_released_copy(ingress, quarantine_index_oldest(&ingress->released)))
+			return;
+		ingress->quarantine_stamp = quarantine_stamp(&ingress->paths);
+	}
 }
 
 static void expire_message(struct ingress *ingress, const char *id)
 {
-	struct quarantine_envelope envelope = quarantine_read_envelope(&ingress->paths, id);
-	bool is_deleted = envelope.count > 0 && quarantine_delete(&ingress->paths, id);
+	struct quarantine_envelope envelope;
+	bool is_deleted = quarantine_read_envelope(&ingress->paths, AREA_HELD, id, &envelope) &&
+	                  envelope.count > 0 && quarantine_delete(&ingress->paths, AREA_HELD, id);
 
 	for (unsigned i = 0; i < envelope.count && is_deleted; i++) {
 		struct message_record *record = &envelope.records[i];
@@ -74,10 +144,14 @@ static void expire_old_messages(struct ingress *ingress)
 		reindex_if_changed(ingress);
 }
 
+/* Released copies make way for new mail, so their space counts as free. */
 static enum quarantine_limit limit_reached(const struct ingress *ingress)
 {
-	return quarantine_index_limit_reached(&ingress->quarantine, ingress->settings->quarantine_mib,
-	        quarantine_disk_space(&ingress->paths), ingress->status.quarantine_wanted_bytes);
+	struct disk_space disk =
+	        quarantine_index_space_without(&ingress->released, quarantine_disk_space(&ingress->paths));
+
+	return quarantine_index_limit_reached(&ingress->quarantine, ingress->settings->quarantine_mib, disk,
+	        ingress->status.quarantine_wanted_bytes);
 }
 
 static void update_status(struct ingress *ingress)
@@ -106,13 +180,15 @@ static void write_summary(struct ingress *ingress)
 	struct quarantine_summary summary = {.count = 0};
 
 	for (unsigned i = index->count; i-- > 0 && summary.count < QUARANTINE_SUMMARY_MAX;) {
-		struct quarantine_envelope envelope =
-		        quarantine_read_envelope(&ingress->paths, index->items[i].id);
 		struct summary_entry *entry = &summary.entries[summary.count];
-		struct message_record *first = envelope.records;
+		struct quarantine_envelope envelope;
 
-		if (envelope.count == 0)
+		/* The status reports a failed read, and the notice takes its count from there. */
+		if (!quarantine_read_envelope(&ingress->paths, AREA_HELD, index->items[i].id, &envelope) ||
+		        envelope.count == 0)
 			continue;
+		const struct message_record *first = envelope.records;
+
 		memcpy(entry->id, first->id, sizeof entry->id);
 		memcpy(entry->sender, first->sender, sizeof entry->sender);
 		memcpy(entry->recipient, first->recipient, sizeof entry->recipient);
@@ -141,6 +217,7 @@ void records_maintain(struct ingress *ingress)
 {
 	reindex_if_changed(ingress);
 	expire_old_messages(ingress);
+	expire_released_copies(ingress);
 	update_status(ingress);
 	if (!ingress->is_index_stale && ingress->summary_stamp != ingress->quarantine_stamp)
 		write_summary(ingress);
@@ -154,6 +231,8 @@ bool records_request_room(struct ingress *ingress, uint64_t spooled_bytes)
 	enum quarantine_limit limit;
 
 	reindex_if_changed(ingress);
+	if (limit_reached(ingress) == QUARANTINE_LIMIT_NONE)
+		evict_released_copies(ingress, *wanted_bytes);
 	limit = limit_reached(ingress);
 	if (limit == QUARANTINE_LIMIT_DISK && *wanted_bytes < size)
 		*wanted_bytes = size;

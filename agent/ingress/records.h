@@ -12,8 +12,9 @@
 void records_maintain(struct ingress *ingress);
 
 /*
- * Returns true if the quarantine can take a message whose spool file has `spooled_bytes` so far. Otherwise
- * the caller must defer the message, and the status reports the quarantine as full.
+ * Returns true if the quarantine can take a message whose spool file has `spooled_bytes` so far, and
+ * deletes any released copies that are in its way. Otherwise the caller must defer the message, and the
+ * status reports the quarantine as full.
  */
 bool records_request_room(struct ingress *ingress, uint64_t spooled_bytes);
 

@@ -124,7 +124,7 @@ static struct exchange_result submit(struct ingress *ingress, const struct envel
 /* Returns true if the server did not accept the message but might accept it in another form. */
 static bool should_retry_differently(const struct exchange_result *result)
 {
-	return result->code >= 400 && result->step >= STEP_MAIL &&
+	return result->code >= 400 && result->step >= STEP_MAIL && !result->is_mailbox_full &&
 	       !(result->step == STEP_RCPT && result->is_unknown_user);
 }
 
@@ -159,7 +159,9 @@ static bool deliver(struct ingress *ingress, const char *id, const struct envelo
 	return result.code / 100 == 2 || fail(reason_as_text(exchange_reason(&result)).text);
 }
 
-static bool release_to(struct ingress *ingress, const struct message_record *record)
+/* Submits the message to one recipient. Returns true once the server has it and a copy is kept. */
+static bool release_to(
+        struct ingress *ingress, enum quarantine_area area, const struct message_record *record)
 {
 	struct envelope envelope = {.size = 0};
 	FILE *message;
@@ -170,13 +172,20 @@ static bool release_to(struct ingress *ingress, const struct message_record *rec
 		return fail("the recipient is not a plain address in one of your domains");
 	if (record->size > INGRESS_MESSAGE_MAX)
 		return fail("the message was too large and is truncated");
-	fd = quarantine_open_message(&ingress->paths, record->id);
+	fd = quarantine_open_message(&ingress->paths, area, record->id);
 	message = fd >= 0 ? fdopen(fd, "r") : NULL;
 	if (message == NULL)
 		return fail(strerror(errno));
 	is_delivered = deliver(ingress, record->id, &envelope, message);
 	fclose(message);
-	return is_delivered;
+	if (!is_delivered)
+		return false;
+	if (!quarantine_keep_released(&ingress->paths, record)) {
+		fprintf(stderr, "the server accepted it, but a copy cannot be kept: %s\n", strerror(errno));
+		return false;
+	}
+	message_log_removal(&ingress->paths, record, MESSAGE_RELEASED);
+	return true;
 }
 
 static bool is_wanted(const char *recipients, const char *recipient)
@@ -190,39 +199,43 @@ static bool is_wanted(const char *recipients, const char *recipient)
 	return false;
 }
 
-bool release_message(struct ingress *ingress, const char *id, const char *recipients)
+/* Submits the message to each of `recipients`, and removes those who get it from `*envelope`. */
+static bool release_to_each(struct ingress *ingress, enum quarantine_area area,
+        struct quarantine_envelope *envelope, const char *recipients)
 {
-	struct quarantine_envelope envelope = {.count = 0};
-	unsigned count;
-	bool is_stored, has_failed = false;
+	unsigned kept = 0;
+	bool has_failed = false;
 
-	if (quarantine_id_is_valid(id))
-		envelope = quarantine_read_envelope(&ingress->paths, id);
-	if (envelope.count == 0)
-		return fail("no such message");
 	ingress->helo_name = helo_name_get(&ingress->paths, ingress->settings);
 	if (upstream_is_local(ingress->settings))
 		address_finder_run(ingress, UPSTREAM_IPV4);
-
-	/* Remove the recipients who get the message from the envelope. */
-	count = envelope.count;
-	envelope.count = 0;
-	for (unsigned i = 0; i < count; i++) {
-		bool is_selected = is_wanted(recipients, envelope.records[i].recipient);
-		bool is_released = is_selected && release_to(ingress, &envelope.records[i]);
+	for (unsigned i = 0; i < envelope->count; i++) {
+		bool is_selected = is_wanted(recipients, envelope->records[i].recipient);
+		bool is_released = is_selected && release_to(ingress, area, &envelope->records[i]);
 
 		has_failed |= is_selected && !is_released;
-		if (is_released)
-			message_log_removal(&ingress->paths, &envelope.records[i], MESSAGE_RELEASED);
-		else
-			envelope.records[envelope.count++] = envelope.records[i];
+		if (!is_released)
+			envelope->records[kept++] = envelope->records[i];
 	}
+	envelope->count = kept;
+	return !has_failed;
+}
+
+bool release_message(
+        struct ingress *ingress, enum quarantine_area area, const char *id, const char *recipients)
+{
+	struct quarantine_envelope envelope = {};
+
+	if (quarantine_id_is_valid(id) && !quarantine_read_envelope(&ingress->paths, area, id, &envelope))
+		return fail(strerror(errno));
 	if (envelope.count == 0)
-		is_stored = quarantine_delete(&ingress->paths, id);
-	else
-		is_stored = envelope.count == count || quarantine_write_envelope(&ingress->paths, envelope);
-	if (!is_stored)
-		fail(strerror(errno));
+		return fail("no such message");
+	unsigned count = envelope.count;
+	bool is_done = release_to_each(ingress, area, &envelope, recipients);
+
+	if (area == AREA_HELD && envelope.count < count &&
+	        !quarantine_update(&ingress->paths, area, id, envelope))
+		is_done = fail(strerror(errno));
 	free(envelope.records);
-	return is_stored && !has_failed;
+	return is_done;
 }

@@ -32,7 +32,10 @@ static bool confirm_lifetime(const struct cli *cli, const struct config *old, un
 /* A retention period of 0 days means forever. */
 static bool confirm_retention(const struct cli *cli, unsigned old_days, unsigned days)
 {
-	if (days == 0 || (old_days != 0 && days >= old_days) || count_quarantined(cli) == 0)
+	unsigned count;
+
+	if (days == 0 || (old_days != 0 && days >= old_days) ||
+	        (count_quarantined(cli, &count) && count == 0))
 		return true;
 	print(ngettext("This deletes quarantined mail that is more than %u day old. To see it, run:\n"
 	               "  meshctl quarantine list\n",

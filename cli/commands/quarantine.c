@@ -42,19 +42,26 @@ enum exit_status become_ingress_user(const struct cli *cli)
 	return EXIT_OK;
 }
 
-unsigned count_quarantined(const struct cli *cli)
+bool count_quarantined(const struct cli *cli, unsigned *count)
 {
-	struct quarantine_ids ids = {.count = 0};
+	struct quarantine_ids ids;
 	struct stat directory;
 	uid_t user = geteuid();
 
+	*count = 0;
+	if (lstat(cli->paths.ingress, &directory) != 0)
+		return errno == ENOENT;
 	/* The caller still needs root, so this gives it up only to read the names in one directory. */
-	if (lstat(cli->paths.ingress, &directory) != 0 || seteuid(directory.st_uid) != 0)
-		return 0;
-	quarantine_read_ids(&cli->paths, &ids);
+	if (seteuid(directory.st_uid) != 0)
+		return false;
+	bool is_read = quarantine_read_ids(&cli->paths, AREA_HELD, &ids);
+	int error = errno;
+
 	INVARIANT(seteuid(user) == 0);
 	free(ids.list);
-	return ids.count;
+	*count = ids.count;
+	errno = error;
+	return is_read;
 }
 
 /* --- list --- */
@@ -118,36 +125,43 @@ static void append_entry(void *context, struct quarantine_envelope envelope, boo
 
 static enum exit_status list_as_json(const struct cli *cli, const struct quarantine_filter *filter)
 {
-	json_t *entries = json_array();
-	bool is_read = quarantine_list(
-	        &cli->paths, append_entry, &(struct listing){&cli->paths, filter, 0, entries});
-	enum exit_status status = is_read ? EXIT_OK : fail_file(cli->paths.ingress);
+	struct listing listing = {.paths = &cli->paths, .filter = filter, .entries = json_array()};
+	int error = quarantine_list(&cli->paths, AREA_HELD, append_entry, &listing).error;
 
-	if (is_read)
-		print_json(entries);
-	else
-		json_decref(entries);
-	return status;
+	if (error != 0) {
+		json_decref(listing.entries);
+		return fail_quarantine(cli, error);
+	}
+	print_json(listing.entries);
+	return EXIT_OK;
 }
 
 static void print_none_selected(const struct quarantine_filter *filter, const struct cli *cli)
 {
-	bool has_others = filter->has_criteria && count_quarantined(cli) > 0;
+	unsigned count;
+	bool is_empty = !filter->has_criteria || (count_quarantined(cli, &count) && count == 0);
 
-	print("%s", has_others ? _("No quarantined message matches.\n") : _("The quarantine is empty.\n"));
+	print("%s", is_empty ? _("The quarantine is empty.\n") : _("No quarantined message matches.\n"));
 }
 
 static enum exit_status list(const struct cli *cli, const struct quarantine_filter *filter)
 {
 	struct listing listing = {.paths = &cli->paths, .filter = filter};
+	struct quarantine_scan scan = quarantine_list(&cli->paths, AREA_HELD, print_entry, &listing);
 
-	if (!quarantine_list(&cli->paths, print_entry, &listing))
-		return fail_file(cli->paths.ingress);
-	if (listing.count == 0)
-		print_none_selected(filter, cli);
-	else
+	if (scan.error != 0)
+		return fail_quarantine(cli, scan.error);
+	if (scan.damaged > 0)
+		print(ngettext("%u message in %s/quarantine is not listed because its envelope is damaged.\n",
+		              "%u messages in %s/quarantine are not listed because their envelopes are "
+		              "damaged.\n",
+		              scan.damaged),
+		        scan.damaged, cli->paths.ingress);
+	if (listing.count > 0)
 		print("%s", _("To read a message, run this (the last few characters of the ID are enough):\n"
 		              "  meshctl quarantine show ID\n"));
+	else if (scan.damaged == 0)
+		print_none_selected(filter, cli);
 	return EXIT_OK;
 }
 
@@ -156,7 +170,7 @@ static enum exit_status list(const struct cli *cli, const struct quarantine_filt
 static enum exit_status fail_to_open(const struct cli *cli, const char *id)
 {
 	if (errno != ENOENT)
-		return fail_file(cli->paths.ingress);
+		return fail_quarantine(cli, errno);
 	return fail("", _("only the envelope of %s was kept because the quarantine was full"), id);
 }
 
@@ -184,7 +198,7 @@ static enum exit_status show_as_json(const struct cli *cli, const char *id, int 
 static enum exit_status show(const struct cli *cli, const char *id)
 {
 	bool is_terminal = isatty(STDOUT_FILENO) == 1;
-	int fd = quarantine_open_message(&cli->paths, id);
+	int fd = quarantine_open_message(&cli->paths, AREA_HELD, id);
 	char piece[PIECE_SIZE + 1];
 	ssize_t length;
 
@@ -210,21 +224,48 @@ static enum exit_status show(const struct cli *cli, const char *id)
 
 /* --- release --- */
 
-static unsigned count_recipients(const struct cli *cli, const char *id)
-{
-	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
+/* The copies of one message that are to be released. */
+struct release {
+	const struct selected_message *message;
+	enum quarantine_area area;
+	struct quarantine_envelope envelope; /* owned */
+};
 
-	free(envelope.records);
-	return envelope.count;
+/* Reads the envelope. A released copy is used only if its ID was typed and no selected recipient still waits.
+ */
+static enum exit_status read_release(
+        const struct cli *cli, const struct quarantine_filter *filter, struct release *release)
+{
+	const char *id = release->message->id;
+	bool is_read = quarantine_read_envelope(&cli->paths, AREA_HELD, id, &release->envelope);
+
+	release->area = AREA_HELD;
+	if (is_read && cli->argc > 0 && !quarantine_filter_selects(filter, release->envelope)) {
+		free(release->envelope.records);
+		release->area = AREA_RELEASED;
+		is_read = quarantine_read_envelope(&cli->paths, AREA_RELEASED, id, &release->envelope);
+	}
+	if (!is_read)
+		return fail_quarantine(cli, errno);
+	if (!quarantine_filter_selects(filter, release->envelope)) /* or it is damaged, or just removed */
+		return fail_as(ERROR_NOT_FOUND, "", _("no quarantined message matches %s"), id);
+	int fd = quarantine_open_message(&cli->paths, release->area, id);
+
+	if (fd < 0)
+		return fail_to_open(cli, id);
+	close(fd);
+	return EXIT_OK;
 }
 
-/* Runs the ingress to submit the selected copies of `message`, whose recipients are in `envelope`. */
+/* Runs the ingress to submit the selected copies. */
 static bool submit(const struct cli *cli, const struct quarantine_filter *filter,
-        const struct selected_message *message, struct quarantine_envelope envelope,
-        struct process_result *result)
+        const struct release *release, struct process_result *result)
 {
+	const struct selected_message *message = release->message;
+	const struct quarantine_envelope envelope = release->envelope;
 	const char *const argv[] = {"meshd-ingress", "--net", cli->paths.net, "--prefix", cli->paths.prefix,
-	        "--release", message->id, message->has_other_recipients ? "-" : NULL, NULL};
+	        release->area == AREA_HELD ? "--release" : "--resend", message->id,
+	        message->has_other_recipients ? "-" : NULL, NULL};
 	struct process_options options = {.argv = argv, .environment = (const char *[]){NULL}};
 	struct buffer recipients = {.max = SIZE_MAX}; /* as input, since any user can read arguments */
 
@@ -239,37 +280,35 @@ static bool submit(const struct cli *cli, const struct quarantine_filter *filter
 	return is_released;
 }
 
-/* Releases one message and prints the result. Sets `*is_server_down` if the server did not respond. */
-static enum exit_status release(const struct cli *cli, const struct quarantine_filter *filter,
-        const struct selected_message *message, bool *is_server_down)
+static enum exit_status fail_release(const struct cli *cli, const struct release *release, const char *reason)
 {
-	const char *id = message->id;
-	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, id);
+	const char *id = release->message->id;
+	struct quarantine_envelope left;
+
+	if (release->area == AREA_RELEASED)
+		return fail("", _("cannot send %s again: %s"), id, reason);
+	if (quarantine_read_envelope(&cli->paths, AREA_HELD, id, &left) &&
+	        left.count < release->envelope.count)
+		print(_("The mail server accepted %s for some of its recipients.\n"), id);
+	free(left.records);
+	return fail(_("To save it to a file, run:\n"
+	              "  meshctl quarantine show ID >message.eml"),
+	        _("%s is still in quarantine: %s"), id, reason);
+}
+
+/* Releases one message and prints the result. Sets `*is_server_down` if the server did not respond. */
+static enum exit_status run_release(const struct cli *cli, const struct quarantine_filter *filter,
+        const struct release *release, bool *is_server_down)
+{
+	const char *id = release->message->id;
 	struct process_result result;
-
-	if (!quarantine_filter_selects(filter, envelope)) { /* it is damaged, or has just been removed */
-		free(envelope.records);
-		return fail_as(ERROR_NOT_FOUND, "", _("no quarantined message matches %s"), id);
-	}
-	int fd = quarantine_open_message(&cli->paths, id);
-
-	if (fd < 0) {
-		free(envelope.records);
-		return fail_to_open(cli, id);
-	}
-	close(fd);
-	bool is_released = submit(cli, filter, message, envelope, &result);
+	bool is_released = submit(cli, filter, release, &result);
 	bool is_attached = strstr(result.output, "attached\n") != NULL;
 
 	*is_server_down = strstr(result.output, "no-reply\n") != NULL;
 	free(result.output);
-	free(envelope.records);
-	if (!is_released && count_recipients(cli, id) < envelope.count)
-		print(_("The mail server accepted %s for some of its recipients.\n"), id);
 	if (!is_released)
-		return fail(_("To save it to a file, run:\n"
-		              "  meshctl quarantine show ID >message.eml"),
-		        _("%s is still in quarantine: %s"), id, result.message);
+		return fail_release(cli, release, result.message);
 	if (is_attached)
 		print(_("The mail server rejected %s again but accepted it as an attachment.\n"), id);
 	else
@@ -283,61 +322,80 @@ static enum exit_status release_each(
 	unsigned released = 0;
 	bool is_server_down = false;
 
-	for (unsigned i = 0; i < selection.count && !is_server_down; i++)
-		released += release(cli, filter, &selection.messages[i], &is_server_down) == EXIT_OK;
+	for (unsigned i = 0; i < selection.count && !is_server_down; i++) {
+		struct release release = {.message = &selection.messages[i]};
+
+		released += read_release(cli, filter, &release) == EXIT_OK &&
+		            run_release(cli, filter, &release, &is_server_down) == EXIT_OK;
+		free(release.envelope.records);
+	}
 	if (selection.count > 1)
 		print(_("Messages released: %u of %u.\n"), released, selection.count);
+	if (released > 0)
+		print("%s", _("Copies are kept for seven days. If a message does not arrive, send it again:\n"
+		              "  meshctl quarantine release ID\n"));
 	return released == selection.count ? EXIT_OK : EXIT_FAILED;
 }
 
 /* --- delete --- */
 
-/* Deletes the copies of a message that `filter` selects, and keeps it for the other recipients. */
-static bool delete_copies(
-        const struct cli *cli, const struct quarantine_filter *filter, const struct selected_message *message)
+/* Deletes the copies in `area` that `filter` selects, and keeps the message for the other recipients. */
+static bool delete_copies(const struct cli *cli, const struct quarantine_filter *filter,
+        enum quarantine_area area, const char *id)
 {
-	struct quarantine_envelope envelope = quarantine_read_envelope(&cli->paths, message->id);
-	struct quarantine_envelope kept = {.count = 0};
-	bool is_deleted = false;
+	struct quarantine_envelope envelope, kept = {};
 
+	if (!quarantine_read_envelope(&cli->paths, area, id, &envelope))
+		return false;
 	for (unsigned i = 0; i < envelope.count; i++) {
 		if (!quarantine_filter_matches(filter, &envelope.records[i]))
 			*(struct message_record *)array_add(
 			        &kept.records, &kept.count, sizeof *kept.records) = envelope.records[i];
 	}
-	if (kept.count > 0)
-		is_deleted = quarantine_write_envelope(&cli->paths, kept);
-	else if (envelope.count > 0 || !message->has_other_recipients)
-		is_deleted = quarantine_delete(&cli->paths, message->id);
-	for (unsigned i = 0; i < envelope.count && is_deleted; i++) {
+	bool is_selected = kept.count < envelope.count || !filter->has_criteria;
+	bool is_done = !is_selected || quarantine_update(&cli->paths, area, id, kept);
+
+	/* For a released copy, the log goes on showing the release. */
+	for (unsigned i = 0; i < envelope.count && is_done && area == AREA_HELD; i++) {
 		if (quarantine_filter_matches(filter, &envelope.records[i]))
 			message_log_removal(&cli->paths, &envelope.records[i], MESSAGE_DELETED);
 	}
 	free(kept.records);
 	free(envelope.records);
-	return is_deleted;
+	return is_done;
 }
 
-static bool confirm_deletion(const struct cli *cli, unsigned count)
+static bool confirm_deletion(const struct cli *cli, struct selection selection)
 {
+	unsigned held = selection.count - selection.released_count, released = selection.released_count;
+
 	if (cli_option(cli, "--yes") != NULL)
 		return true;
-	print(ngettext("%u quarantined message is selected.\n", "%u quarantined messages are selected.\n",
-	              count),
-	        count);
+	if (held > 0)
+		print(ngettext("%u quarantined message is selected.\n",
+		              "%u quarantined messages are selected.\n", held),
+		        held);
+	if (released > 0)
+		print(ngettext("%u released message is selected. Its copy is kept in case it did not "
+		               "arrive.\n",
+		              "%u released messages are selected. Their copies are kept in case they did not "
+		              "arrive.\n",
+		              released),
+		        released);
 	return cli_confirm(cli, _("Delete the selected mail permanently, without notifying anyone?"));
 }
 
 static enum exit_status delete_each(
         const struct cli *cli, const struct quarantine_filter *filter, struct selection selection)
 {
-	if (filter->is_given && !confirm_deletion(cli, selection.count))
+	if (filter->is_given && !confirm_deletion(cli, selection))
 		return EXIT_FAILED;
 	for (unsigned i = 0; i < selection.count; i++) {
 		const struct selected_message *message = &selection.messages[i];
 
-		if (!delete_copies(cli, filter, message))
-			return fail_file(cli->paths.ingress);
+		if (!delete_copies(cli, filter, AREA_HELD, message->id) ||
+		        !delete_copies(cli, filter, AREA_RELEASED, message->id))
+			return fail_quarantine(cli, errno);
 		if (!filter->is_given)
 			print(_("Deleted %s.\n"), message->id);
 	}
@@ -352,21 +410,33 @@ static enum exit_status delete_each(
 typedef enum exit_status action_fn(
         const struct cli *cli, const struct quarantine_filter *filter, struct selection selection);
 
+/* Returns true for `release ID --to ADDRESS`, which picks among the recipients of a message. */
+static bool picks_recipient(const struct cli *cli, enum released_scope scope)
+{
+	static const char *const others[] = {"--from", "--since", "--older-than", "--all"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
+		if (cli_option(cli, others[i]) != nullptr)
+			return false;
+	}
+	return scope == RELEASED_BY_ID && cli->argc > 0;
+}
+
 /* Applies `action` to the messages that the command line selects. Does nothing unless every ID is found. */
-static enum exit_status act_on_selection(const struct cli *cli, action_fn *action)
+static enum exit_status act_on_selection(const struct cli *cli, enum released_scope scope, action_fn *action)
 {
 	struct quarantine_filter filter;
 	struct selection selection;
 
 	if (!quarantine_filter_read(cli, &filter))
 		return EXIT_USAGE;
-	if (filter.is_given == (cli->argc > 0))
+	if (filter.is_given == (cli->argc > 0) && !picks_recipient(cli, scope))
 		return fail_as(ERROR_USAGE, "", "%s",
 		        _("select messages either by ID or with --to, --from, --since, --older-than or "
 		          "--all"));
 	if (become_ingress_user(cli) != EXIT_OK)
 		return EXIT_FAILED;
-	enum exit_status status = quarantine_select(cli, &filter, &selection);
+	enum exit_status status = quarantine_select(cli, &filter, scope, &selection);
 
 	if (status == EXIT_OK && selection.count == 0)
 		print_none_selected(&filter, cli);
@@ -396,15 +466,15 @@ enum exit_status command_quarantine_list(struct cli *cli)
 
 enum exit_status command_quarantine_show(struct cli *cli)
 {
-	return act_on_selection(cli, show_selected);
+	return act_on_selection(cli, RELEASED_NONE, show_selected);
 }
 
 enum exit_status command_quarantine_release(struct cli *cli)
 {
-	return act_on_selection(cli, release_each);
+	return act_on_selection(cli, RELEASED_BY_ID, release_each);
 }
 
 enum exit_status command_quarantine_delete(struct cli *cli)
 {
-	return act_on_selection(cli, delete_each);
+	return act_on_selection(cli, RELEASED_ALL, delete_each);
 }

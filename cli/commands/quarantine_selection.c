@@ -2,15 +2,36 @@
 #include "cli/commands/quarantine_selection.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/commands/queue_client.h"
 #include "proto/util/alloc.h"
+#include "proto/util/sorted.h"
 
 #define NULL_SENDER "<>"
 
 enum { ID_PART_MIN = 4 };
+
+enum exit_status fail_quarantine(const struct cli *cli, int error)
+{
+	char *hint;
+
+	if (error != EACCES) {
+		errno = error;
+		return fail_file(cli->paths.ingress);
+	}
+	/* We are the directory's owner by now, so running as root would not help. */
+	MEMORY(asprintf(&hint,
+	               _("To restore the files' ownership, run:\n"
+	                 "  chown -hR meshd-ingress %s"),
+	               cli->paths.ingress) >= 0);
+	enum exit_status status = fail(hint, "%s: %s", cli->paths.ingress, strerror(error));
+
+	free(hint);
+	return status;
+}
 
 /* --- By recipient, sender and age --- */
 
@@ -71,10 +92,14 @@ bool quarantine_filter_selects(const struct quarantine_filter *filter, struct qu
 	return count_matches(filter, envelope) > 0;
 }
 
+/* Adds a message unless it is already selected. */
 static void add_message(struct selection *selection, const char *id, bool has_other_recipients)
 {
+	if (sorted_find(selection->messages, selection->count, sizeof *selection->messages, id, by_name) !=
+	        nullptr)
+		return;
 	struct selected_message *message =
-	        array_add(&selection->messages, &selection->count, sizeof *message);
+	        sorted_insert(&selection->messages, &selection->count, sizeof *message, id, by_name);
 
 	memcpy(message->id, id, sizeof message->id);
 	message->has_other_recipients = has_other_recipients;
@@ -98,51 +123,75 @@ static void add_if_selected(void *context, struct quarantine_envelope envelope, 
 /* --- By ID --- */
 
 /* Selects the one message whose ID contains `part`, or prints an error. */
-static enum exit_status add_by_id(struct quarantine_ids ids, const char *part, struct selection *selection)
+static enum exit_status add_by_id(
+        struct selection known, const char *part, bool has_criteria, struct selection *selection)
 {
 	const char *found = NULL;
 
 	if (strlen(part) < ID_PART_MIN)
 		return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
 		        _("\"%s\" is too short: use at least 4 characters of the ID"), part);
-	for (unsigned i = 0; i < ids.count; i++) {
-		if (strstr(ids.list[i], part) == NULL)
+	for (unsigned i = 0; i < known.count; i++) {
+		if (strstr(known.messages[i].id, part) == NULL)
 			continue;
 		if (found != NULL)
 			return fail_as(ERROR_INVALID_VALUE, "meshctl quarantine list",
 			        _("several messages match %s: use more of the ID"), part);
-		found = ids.list[i];
+		found = known.messages[i].id;
 	}
 	if (found == NULL)
 		return fail_as(ERROR_NOT_FOUND, "meshctl quarantine list",
 		        _("no quarantined message matches %s"), part);
-	add_message(selection, found, false);
+	add_message(selection, found, has_criteria);
 	return EXIT_OK;
 }
 
-/* Selects the IDs in the arguments or, without any, every message, even if its envelope is damaged. */
-static enum exit_status select_by_id(const struct cli *cli, struct selection *selection)
+/* Adds the messages in `area` that match `filter`. Without criteria, even those with a damaged envelope. */
+static enum exit_status add_area(const struct cli *cli, const struct quarantine_filter *filter,
+        enum quarantine_area area, struct selection *selection)
 {
 	struct quarantine_ids ids;
-	enum exit_status status = EXIT_OK;
 
-	if (!quarantine_read_ids(&cli->paths, &ids) && errno != ENOENT)
-		return fail_file(cli->paths.ingress);
-	for (unsigned i = 0; i < cli->argc && status == EXIT_OK; i++)
-		status = add_by_id(ids, cli->argv[i], selection);
-	for (unsigned i = 0; i < ids.count && cli->argc == 0; i++)
+	if (filter->has_criteria) {
+		int error = quarantine_list(
+		        &cli->paths, area, add_if_selected, &(struct filtering){filter, selection})
+		                    .error;
+
+		return error == 0 ? EXIT_OK : fail_quarantine(cli, error);
+	}
+	if (!quarantine_read_ids(&cli->paths, area, &ids))
+		return fail_quarantine(cli, errno);
+	for (unsigned i = 0; i < ids.count; i++)
 		add_message(selection, ids.list[i], false);
 	free(ids.list);
+	return EXIT_OK;
+}
+
+static enum exit_status select_by_filter(const struct cli *cli, const struct quarantine_filter *filter,
+        bool includes_released, struct selection *selection)
+{
+	enum exit_status status = add_area(cli, filter, AREA_HELD, selection);
+	unsigned held_count = selection->count;
+
+	if (status == EXIT_OK && includes_released)
+		status = add_area(cli, filter, AREA_RELEASED, selection);
+	selection->released_count = selection->count - held_count;
 	return status;
 }
 
-enum exit_status quarantine_select(
-        const struct cli *cli, const struct quarantine_filter *filter, struct selection *out)
+enum exit_status quarantine_select(const struct cli *cli, const struct quarantine_filter *filter,
+        enum released_scope scope, struct selection *out)
 {
-	*out = (struct selection){.count = 0};
-	if (!filter->has_criteria)
-		return select_by_id(cli, out);
-	if (!quarantine_list(&cli->paths, add_if_selected, &(struct filtering){filter, out}))
-		return fail_file(cli->paths.ingress);
-	return EXIT_OK;
+	struct selection known = {};
+
+	*out = (struct selection){};
+	if (cli->argc == 0)
+		return select_by_filter(cli, filter, scope == RELEASED_ALL, out);
+	enum exit_status status =
+	        select_by_filter(cli, &(struct quarantine_filter){}, scope != RELEASED_NONE, &known);
+
+	for (unsigned i = 0; i < cli->argc && status == EXIT_OK; i++)
+		status = add_by_id(known, cli->argv[i], filter->has_criteria, out);
+	free(known.messages);
+	return status;
 }

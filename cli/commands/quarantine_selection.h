@@ -24,10 +24,17 @@ struct quarantine_filter {
 struct selection {
 	struct selected_message {
 		char id[QUARANTINE_ID_SIZE];
-		bool has_other_recipients; /* whose copies --to has not selected */
-	} *messages;                       /* owned */
+		bool has_other_recipients; /* whose copies --to may not have selected */
+	} *messages;                       /* owned; sorted by ID, and so oldest first */
 	unsigned count;
+	unsigned released_count; /* of those that options selected, how many are only released copies */
 };
+
+/* Which released copies a command can select. */
+enum released_scope { RELEASED_NONE, RELEASED_BY_ID, RELEASED_ALL };
+
+/* Prints that the quarantine cannot be read or changed because of `error`, an errno. */
+enum exit_status fail_quarantine(const struct cli *cli, int error);
 
 /* Parses the command's options. Prints an error and returns false if one is invalid. */
 bool quarantine_filter_read(const struct cli *cli, struct quarantine_filter *out);
@@ -39,8 +46,8 @@ bool quarantine_filter_matches(const struct quarantine_filter *filter, const str
 bool quarantine_filter_selects(const struct quarantine_filter *filter, struct quarantine_envelope envelope);
 
 /*
- * Selects the messages that match `filter` or, if it is not given, the one message for each whole or partial
- * ID in the command's arguments. Prints any error. The caller frees `out->messages` in either case.
+ * Selects the one message for each whole or partial ID in the command's arguments or, without any, the
+ * messages that match `filter`. Prints any error. The caller frees `out->messages` in either case.
  */
-enum exit_status quarantine_select(
-        const struct cli *cli, const struct quarantine_filter *filter, struct selection *out);
+enum exit_status quarantine_select(const struct cli *cli, const struct quarantine_filter *filter,
+        enum released_scope scope, struct selection *out);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "cli/commands/trace_ingress.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
 
+#include "cli/commands/quarantine_selection.h"
 #include "cli/render/text.h"
 #include "proto/ingress/verdict.h"
 #include "proto/util/alloc.h"
@@ -16,7 +16,8 @@ struct collector {
 	const struct paths *paths;
 	struct search *search;
 	json_t *list;
-	int64_t oldest_s; /* Unix time of the oldest record of any message, or 0 */
+	const json_t *logged; /* while listing the quarantine: the matches from the log */
+	int64_t oldest_s;     /* Unix time of the oldest record of any message, or 0 */
 };
 
 static bool is_match(const struct search *search, const struct message_record *record)
@@ -162,34 +163,66 @@ static void on_quarantined(void *context, struct quarantine_envelope envelope, b
 	}
 }
 
-static bool is_in_quarantine(const struct paths *paths, const struct message_record *record)
+/* Tests for `recipient`, or for anyone if it is NULL. A failed read is reported when the quarantine is
+ * listed. */
+static bool is_in_quarantine(const struct paths *paths, const char *id, const char *recipient)
 {
-	struct quarantine_envelope envelope = quarantine_read_envelope(paths, record->id);
-	bool is_kept = false;
+	struct quarantine_envelope envelope;
+	bool is_kept = !quarantine_read_envelope(paths, AREA_HELD, id, &envelope);
 
 	for (unsigned i = 0; i < envelope.count; i++)
-		is_kept |= strcmp(envelope.records[i].recipient, record->recipient) == 0;
+		is_kept |= recipient == nullptr || strcmp(envelope.records[i].recipient, recipient) == 0;
 	free(envelope.records);
 	return is_kept;
+}
+
+/* Finds the entry for a copy that has left the quarantine, or returns NULL. */
+static json_t *find_removed(const json_t *list, const struct message_record *record)
+{
+	for (size_t i = json_array_size(list); i-- > 0;) {
+		json_t *message = json_array_get(list, i);
+
+		if (field_equals(message, "id", record->id) &&
+		        field_equals(message, "state", "left_quarantine") &&
+		        field_equals(message, "recipient", record->recipient))
+			return message;
+	}
+	return nullptr;
 }
 
 /* Records how a copy left the quarantine. If its arrival is not listed, it is listed at this time instead. */
 static void add_removal(struct collector *collector, const struct message_record *record)
 {
-	json_t *message;
+	json_t *message = find_removed(collector->list, record);
 
-	for (size_t i = json_array_size(collector->list); i-- > 0;) {
-		message = json_array_get(collector->list, i);
-		if (field_equals(message, "id", record->id) &&
-		        field_equals(message, "state", "left_quarantine") &&
-		        field_equals(message, "recipient", record->recipient)) {
-			set_fate(message, record->outcome, record->time_s);
-			return;
-		}
+	if (message == nullptr) {
+		message = message_of(record, "left_quarantine");
+		add(collector, message);
 	}
-	message = message_of(record, "left_quarantine");
 	set_fate(message, record->outcome, record->time_s);
-	add(collector, message);
+}
+
+/* Marks the released messages that can be sent again, and adds those that the log no longer has. */
+static void on_released(void *context, struct quarantine_envelope envelope, bool has_content)
+{
+	struct collector *collector = context;
+
+	for (unsigned i = 0; i < envelope.count && has_content; i++) {
+		const struct message_record *record = &envelope.records[i];
+
+		if (record->time_s < collector->search->since || !is_match(collector->search, record))
+			continue;
+		json_t *message = find_removed(collector->logged, record);
+		bool is_shared =
+		        envelope.count > 1 || is_in_quarantine(collector->paths, record->id, nullptr);
+
+		if (message == nullptr) {
+			message = message_of(record, "left_quarantine");
+			add(collector, message);
+		}
+		set_fate(message, MESSAGE_RELEASED, record->time_s);
+		json_object_set_new(message, "copy", json_string(is_shared ? "shared" : "own"));
+	}
 }
 
 /* --- The log --- */
@@ -209,7 +242,7 @@ static void add_match(struct collector *collector, const struct message_record *
 	         has_outcome(record, MESSAGE_EXPIRED))
 		add_removal(collector, record);
 	else if (has_outcome(record, outcome_name(OUTCOME_QUARANTINED)) &&
-	         !is_in_quarantine(collector->paths, record))
+	         !is_in_quarantine(collector->paths, record->id, record->recipient))
 		add(collector, message_of(record, "left_quarantine"));
 }
 
@@ -228,18 +261,27 @@ static void on_logged(void *context, const struct message_record *record)
 		add_match(collector, record);
 }
 
+static enum exit_status search_quarantine(const struct cli *cli, struct collector *collector)
+{
+	int error = quarantine_list(&cli->paths, AREA_RELEASED, on_released, collector).error;
+
+	if (error == 0)
+		error = quarantine_list(&cli->paths, AREA_HELD, on_quarantined, collector).error;
+	return error == 0 ? EXIT_OK : fail_quarantine(cli, error);
+}
+
 enum exit_status trace_ingress(
         const struct cli *cli, struct search *search, json_t *messages, int64_t *log_start_s)
 {
 	struct collector logged = {.paths = &cli->paths, .search = search, .list = json_array()};
-	struct collector quarantined = {.paths = &cli->paths, .search = search, .list = json_array()};
+	struct collector quarantined = {
+	        .paths = &cli->paths, .search = search, .list = json_array(), .logged = logged.list};
 	enum exit_status status = become_ingress_user(cli);
 
 	if (status == EXIT_OK && !message_log_read(&cli->paths, on_logged, &logged))
 		status = fail_file(cli->paths.ingress);
-	if (status == EXIT_OK && !quarantine_list(&cli->paths, on_quarantined, &quarantined) &&
-	        errno != ENOENT)
-		status = fail_file(cli->paths.ingress);
+	if (status == EXIT_OK)
+		status = search_quarantine(cli, &quarantined);
 	for (size_t i = 0; i < json_array_size(logged.list); i++) {
 		if (field_integer(json_array_get(logged.list, i), "time") >= search->since)
 			json_array_append(messages, json_array_get(logged.list, i));

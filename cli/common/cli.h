@@ -85,8 +85,8 @@ bool has_friend_named(const struct settings *settings, const char *name);
  */
 enum exit_status become_ingress_user(const struct cli *cli);
 
-/* Returns the number of quarantined messages, or 0 without permission. Also in commands/quarantine.c. */
-unsigned count_quarantined(const struct cli *cli);
+/* Counts the quarantined messages. On failure, sets errno. Also in commands/quarantine.c. */
+[[nodiscard]] bool count_quarantined(const struct cli *cli, unsigned *count);
 
 /* The valid values of PART in `meshctl setup PART`. Ends with NULL. */
 extern const char *const setup_parts[];

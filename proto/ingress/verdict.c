@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/ingress/verdict.h"
 
-#include <stdlib.h>
-
-#include <sodium.h>
-
-#include "proto/util/alloc.h"
-#include "proto/util/sorted.h"
-
 const char *outcome_name(enum outcome outcome)
 {
 	static const char *const names[OUTCOMES] = {"delivered", "deferred", "refused", "quarantined"};
@@ -18,63 +11,9 @@ const char *outcome_name(enum outcome outcome)
 const char *refusal_cause_name(enum refusal_cause cause)
 {
 	static const char *const names[REFUSAL_CAUSES] = {"", "refused", "unknown-user", "unsafe-address",
-	        "too-large", "loop", "deferred-too-long", "quarantine-full"};
+	        "too-large", "loop", "deferred-too-long", "quarantine-full", "mailbox-full"};
 
 	return names[cause];
-}
-
-static int compare_ids(const void *a, const void *b)
-{
-	return memcmp(a, b, MESSAGE_ID_SIZE);
-}
-
-static void drop_stale_deferrals(struct deferrals *deferrals, int64_t now_ms)
-{
-	unsigned count = 0;
-
-	for (unsigned i = 0; i < deferrals->count; i++) {
-		if (now_ms - deferrals->entries[i].last_ms <= DEFERRAL_GAP_MS)
-			deferrals->entries[count++] = deferrals->entries[i];
-	}
-	deferrals->count = count;
-}
-
-/*
- * Records a deferral. Returns true if the server has deferred this message for DEFERRAL_LIMIT_MS. While
- * the table is full, new messages are not tracked.
- */
-static bool record_deferral(struct deferrals *deferrals, int64_t now_ms, const uint8_t id[MESSAGE_ID_SIZE])
-{
-	struct deferred_message *entry;
-	unsigned index;
-
-	drop_stale_deferrals(deferrals, now_ms);
-	index = sorted_lower_bound(deferrals->entries, deferrals->count, sizeof *entry, id, compare_ids);
-	if (index < deferrals->count && compare_ids(&deferrals->entries[index], id) == 0) {
-		entry = &deferrals->entries[index];
-		entry->last_ms = now_ms;
-		return now_ms - entry->first_ms >= DEFERRAL_LIMIT_MS;
-	}
-	if (deferrals->count < DEFERRALS_MAX) {
-		entry = array_insert(&deferrals->entries, &deferrals->count, index, sizeof *entry);
-		memcpy(entry->id, id, MESSAGE_ID_SIZE);
-		entry->first_ms = entry->last_ms = now_ms;
-	}
-	return false;
-}
-
-/* Computes an ID that is stable across retries. Uses only the envelope, since DATA may never be reached. */
-static void compute_message_id(const struct verdict_facts *facts, uint8_t id[MESSAGE_ID_SIZE])
-{
-	const struct envelope *envelope = facts->envelope;
-	crypto_generichash_state hash;
-
-	crypto_generichash_init(&hash, facts->relay, KEY_SIZE, MESSAGE_ID_SIZE);
-	crypto_generichash_update(&hash, (const uint8_t *)envelope->sender, strlen(envelope->sender) + 1);
-	crypto_generichash_update(
-	        &hash, (const uint8_t *)envelope->recipient, strlen(envelope->recipient) + 1);
-	crypto_generichash_update(&hash, envelope->origin.address.bytes, envelope->origin.address.length);
-	crypto_generichash_final(&hash, id, MESSAGE_ID_SIZE);
 }
 
 /*
@@ -147,25 +86,34 @@ bool verdict_is_unknown_domain(const struct exchange_result *probe, bool is_exte
 	return probe->is_relay_denied || (probe->code / 100 == 5 && (!is_external || probe->is_unknown_user));
 }
 
+static struct verdict wait_for_mailbox(
+        struct deferrals *deferrals, const struct attempt *attempt, const struct verdict_facts *facts)
+{
+	bool is_taken = facts->has_message ? deferrals_end_mailbox_wait(deferrals, attempt, facts->age_s)
+	                                   : deferrals_record_full_mailbox(deferrals, attempt);
+
+	return (struct verdict){is_taken ? OUTCOME_QUARANTINED : OUTCOME_DEFERRED, CAUSE_MAILBOX_FULL};
+}
+
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts)
 {
 	const struct exchange_result *result = facts->result;
+	const struct attempt attempt = {facts->relay, facts->envelope, facts->envelope->recipient, now_ms};
 	bool is_live = facts->envelope->origin.is_live;
-	uint8_t id[MESSAGE_ID_SIZE];
 
 	if (result->code / 100 == 2)
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
+	if (result->is_mailbox_full && !is_live)
+		return wait_for_mailbox(deferrals, &attempt, facts);
 	if (result->code / 100 == 5 && facts->postmaster != POSTMASTER_REFUSED) {
-		bool is_final = facts->saw_original_client || result->is_unknown_user;
+		bool is_final =
+		        facts->saw_original_client || result->is_unknown_user || result->is_mailbox_full;
 
 		return (struct verdict){is_live && is_final ? OUTCOME_REFUSED : OUTCOME_QUARANTINED,
 		        result->is_unknown_user ? CAUSE_UNKNOWN_USER : CAUSE_REFUSED};
 	}
-	if (!is_live && facts->postmaster == POSTMASTER_ACCEPTED) {
-		compute_message_id(facts, id);
-		if (record_deferral(deferrals, now_ms, id))
-			return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
-	}
+	if (!is_live && facts->postmaster == POSTMASTER_ACCEPTED && deferrals_record(deferrals, &attempt))
+		return (struct verdict){OUTCOME_QUARANTINED, CAUSE_DEFERRED_TOO_LONG};
 	return (struct verdict){OUTCOME_DEFERRED, CAUSE_NONE};
 }

@@ -6,24 +6,18 @@
  * only forwarded if the server would also have given it on a direct connection. Rejections of queued mail are
  * never forwarded, since the sender may be forged. In both cases the message is quarantined instead. A server
  * that also rejects postmaster is assumed to be misconfigured, and its 5xx replies are treated as deferrals.
+ * Queued mail for a full mailbox waits at the relay, because a release would bypass the server's quota check.
  *
  * No I/O, clock or global state.
  */
 #pragma once
 
+#include "proto/ingress/deferrals.h"
 #include "proto/smtp/exchange.h"
 #include "proto/smtp/relay_session.h"
 #include "proto/types/key.h"
 
-enum {
-	PASSES_BEFORE_LOOP = 2, /* the third arrival of a message is a loop */
-	/* A queued message is quarantined if the server defers it this long while it accepts postmaster. */
-	DEFERRAL_LIMIT_MS = 24 * 3600000,
-	/* Relays retry about hourly. A longer gap than this resets a message's deferral timer. */
-	DEFERRAL_GAP_MS = 6 * 3600000,
-	DEFERRALS_MAX = 65536, /* maximum messages tracked (2 MiB) */
-	MESSAGE_ID_SIZE = 16,
-};
+enum { PASSES_BEFORE_LOOP = 2 }; /* the third arrival of a message is a loop */
 
 /* Why a message was not delivered. */
 enum refusal_cause {
@@ -35,6 +29,7 @@ enum refusal_cause {
 	CAUSE_LOOP,
 	CAUSE_DEFERRED_TOO_LONG,
 	CAUSE_QUARANTINE_FULL, /* deferred instead of quarantined */
+	CAUSE_MAILBOX_FULL,    /* the server replied to queued mail with enhanced code X.2.2 */
 	REFUSAL_CAUSES
 };
 
@@ -66,20 +61,13 @@ struct verdict_facts {
 	const struct exchange_result *result;
 	bool saw_original_client;
 	enum postmaster postmaster;
+	bool has_message; /* the reply is to the message, not to a recipient */
+	int64_t age_s;    /* if so: how long ago the relay queued it; not positive if unknown */
 };
 
 /* These functions return static names for logs and envelopes, such as "quarantined" and "unknown-user". */
 const char *outcome_name(enum outcome outcome);
 const char *refusal_cause_name(enum refusal_cause cause);
-
-/* Queued messages that the server has deferred. Zero-initialize before use. Not persisted. */
-struct deferrals {
-	struct deferred_message {
-		uint8_t id[MESSAGE_ID_SIZE];
-		int64_t first_ms, last_ms; /* monotonic */
-	} *entries;                        /* sorted by id */
-	unsigned count;
-};
 
 /* Checks the current recipient before contacting the server. OUTCOME_DELIVERED means proceed. */
 struct verdict verdict_before_recipient(const struct envelope *envelope);
@@ -106,6 +94,9 @@ enum postmaster verdict_on_postmaster(
  */
 bool verdict_is_unknown_domain(const struct exchange_result *probe, bool is_external);
 
-/* Returns the verdict for the server's reply to a recipient or message, and tracks deferrals. */
+/*
+ * Returns the verdict for the server's reply to a recipient or message, and tracks deferrals. For a
+ * recipient, OUTCOME_QUARANTINED with CAUSE_MAILBOX_FULL is provisional: see deferrals_record_full_mailbox().
+ */
 struct verdict verdict_after_reply(
         struct deferrals *deferrals, int64_t now_ms, const struct verdict_facts *facts);

@@ -100,6 +100,17 @@ static const struct field streaks_fields[] = {
 };
 static const struct schema streaks_schema = {SCHEMA(struct streaks, streaks_fields)};
 
+static const struct field full_mailbox_fields[] = {
+        REASON_FIELD(struct full_mailbox, address),
+        FIELD(FIELD_UINT, struct full_mailbox, last_s, INT64_MAX),
+};
+static const struct schema full_mailbox_schema = {SCHEMA(struct full_mailbox, full_mailbox_fields)};
+
+static const struct field full_mailboxes_fields[] = {
+        ARRAY_FIELD(struct full_mailboxes, entries, count, FULL_MAILBOXES_MAX, &full_mailbox_schema),
+};
+static const struct schema full_mailboxes_schema = {SCHEMA(struct full_mailboxes, full_mailboxes_fields)};
+
 static const struct field proxy_refusal_fields[] = {
         FIELD(FIELD_UINT, struct proxy_refusal, listener, UINT32_MAX),
         FLAG_FIELD(struct proxy_refusal, is_ipv6),
@@ -165,6 +176,9 @@ static const struct field ingress_status_fields[] = {
         FIELD(FIELD_UINT, struct ingress_status, quarantine_limit, QUARANTINE_LIMITS - 1,
                 .is_appended = true),
         FIELD(FIELD_UINT, struct ingress_status, quarantine_wanted_bytes, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_REASON, struct ingress_status, quarantine_error, 0, .is_appended = true),
+        FIELD(FIELD_RECORD, struct ingress_status, full_mailboxes, 0, .element = &full_mailboxes_schema,
+                .is_appended = true),
 };
 const struct schema ingress_status_schema = {SCHEMA(struct ingress_status, ingress_status_fields)};
 

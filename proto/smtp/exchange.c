@@ -35,6 +35,11 @@ static bool reports_unknown_user(const struct smtp_reply *reply)
 	       strcmp(reply->text, "550 Unknown user") == 0;
 }
 
+static bool reports_full_mailbox(const struct smtp_reply *reply)
+{
+	return reply->has_enhanced_code && reply->subject == SMTP_SUBJECT_MAILBOX && reply->detail == 2;
+}
+
 /*
  * Returns true if the reply denies relaying. The codes are the same as for other policy rejections, so we
  * match the text used by Postfix, Exim, Sendmail, Courier and chasquid.
@@ -104,6 +109,7 @@ static enum exchange_action finish(struct exchange *exchange)
 	if (!is_unverified(exchange) && !is_replaying(exchange) && (is_negative || is_complete)) {
 		result->code = reply->code;
 		result->is_unknown_user = reports_unknown_user(reply);
+		result->is_mailbox_full = is_negative && reports_full_mailbox(reply);
 		result->is_relay_denied = denies_relay(reply);
 		result->is_server_error = reports_server_error(reply, result->step);
 		result->is_rate_limited = reports_rate_limit(reply, result->step);

@@ -33,6 +33,7 @@ struct ingress_status ingress_status_persistent(const struct ingress_status *sta
 	        .kept_last_s = status->kept_last_s,
 	        .kept_quarantined = status->kept_quarantined,
 	        .quarantine_wanted_bytes = status->quarantine_wanted_bytes,
+	        .full_mailboxes = status->full_mailboxes,
 	        .accepts_ipv6 = status->accepts_ipv6,
 	        .proxy_refusals = status->proxy_refusals,
 	        .smarthost = status->smarthost,

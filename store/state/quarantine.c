@@ -82,6 +82,17 @@ static const struct field summary_fields[] = {
 };
 const struct schema quarantine_summary_schema = {SCHEMA(struct quarantine_summary, summary_fields)};
 
+int64_t quarantine_latest_time(struct quarantine_envelope envelope)
+{
+	int64_t latest_s = 0;
+
+	for (unsigned i = 0; i < envelope.count; i++) {
+		if (envelope.records[i].time_s > latest_s)
+			latest_s = envelope.records[i].time_s;
+	}
+	return latest_s;
+}
+
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE])
 {
 	time_t time = (time_t)time_s;
@@ -105,6 +116,21 @@ static struct path path_in(const struct paths *paths, const char *directory, con
 	return path;
 }
 
+static struct path message_path(const struct paths *paths, enum quarantine_area area, const char *id)
+{
+	return path_in(paths, area == AREA_HELD ? "new" : "released", id);
+}
+
+static struct path envelope_path(const struct paths *paths, enum quarantine_area area, const char *id)
+{
+	return path_in(paths, area == AREA_HELD ? "envelopes" : "released-envelopes", id);
+}
+
+static bool make_directory(struct path path)
+{
+	return mkdir(path.text, 0700) == 0 || errno == EEXIST;
+}
+
 static int is_id(const struct dirent *entry)
 {
 	return quarantine_id_is_valid(entry->d_name);
@@ -117,7 +143,7 @@ bool quarantine_prepare(const struct paths *paths)
 	int count;
 
 	for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
-		if (mkdir(path_in(paths, directories[i], "").text, 0700) != 0 && errno != EEXIST)
+		if (!make_directory(path_in(paths, directories[i], "")))
 			return false;
 	}
 	count = scandir(path_in(paths, "tmp", "").text, &entries, is_id, NULL);
@@ -150,7 +176,8 @@ static bool sync_directory(const char *path)
 	return is_synced;
 }
 
-bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope)
+static bool write_envelope(
+        const struct paths *paths, enum quarantine_area area, struct quarantine_envelope envelope)
 {
 	struct buffer lines = {.max = SIZE_MAX};
 	bool is_written;
@@ -163,8 +190,7 @@ bool quarantine_write_envelope(const struct paths *paths, struct quarantine_enve
 		free(line);
 	}
 	text = buffer_take_text(&lines);
-	is_written =
-	        file_replace_in(path_in(paths, "envelopes", "").text, envelope.records[0].id, text, 0600);
+	is_written = file_replace_in(envelope_path(paths, area, "").text, envelope.records[0].id, text, 0600);
 	free(text); /* free() preserves errno */
 	return is_written;
 }
@@ -176,14 +202,53 @@ bool quarantine_commit(
 	const char *id = envelope.records[0].id;
 	int error;
 
-	if (fsync(spool_fd) == 0 && quarantine_write_envelope(paths, envelope) &&
+	if (fsync(spool_fd) == 0 && write_envelope(paths, AREA_HELD, envelope) &&
 	        link(path_in(paths, "tmp", spool_id).text, path_in(paths, "new", id).text) == 0 &&
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
 	error = errno;
-	quarantine_delete(paths, id);
+	quarantine_delete(paths, AREA_HELD, id);
 	errno = error;
 	return false;
+}
+
+/* Links a message into AREA_RELEASED, unless it is already there. */
+static bool link_released(const struct paths *paths, const char *id)
+{
+	struct path copy = message_path(paths, AREA_RELEASED, id);
+
+	return access(copy.text, F_OK) == 0 ||
+	       (link(message_path(paths, AREA_HELD, id).text, copy.text) == 0 &&
+	               sync_directory(message_path(paths, AREA_RELEASED, "").text));
+}
+
+bool quarantine_keep_released(const struct paths *paths, const struct message_record *record)
+{
+	struct quarantine_envelope envelope;
+	unsigned index = 0;
+
+	if (!make_directory(message_path(paths, AREA_RELEASED, "")) ||
+	        !make_directory(envelope_path(paths, AREA_RELEASED, "")) ||
+	        !sync_directory(path_in(paths, "", "").text) ||
+	        !quarantine_read_envelope(paths, AREA_RELEASED, record->id, &envelope))
+		return false;
+	while (index < envelope.count && strcmp(envelope.records[index].recipient, record->recipient) != 0)
+		index++;
+	if (index == envelope.count)
+		array_add(&envelope.records, &envelope.count, sizeof *record);
+	envelope.records[index] = *record;
+	envelope.records[index].time_s = time(NULL);
+	bool is_kept = write_envelope(paths, AREA_RELEASED, envelope) && link_released(paths, record->id);
+
+	free(envelope.records);
+	return is_kept;
+}
+
+bool quarantine_update(const struct paths *paths, enum quarantine_area area, const char *id,
+        struct quarantine_envelope envelope)
+{
+	return envelope.count > 0 ? write_envelope(paths, area, envelope)
+	                          : quarantine_delete(paths, area, id);
 }
 
 /* Appends the record in `line`. Returns false if it is malformed or does not belong to message `id`. */
@@ -197,30 +262,33 @@ static bool add_record(struct quarantine_envelope *envelope, struct bytes line, 
 	return is_valid && strcmp(record->id, id) == 0;
 }
 
-struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id)
+bool quarantine_read_envelope(
+        const struct paths *paths, enum quarantine_area area, const char *id, struct quarantine_envelope *out)
 {
-	char *text = file_read_at(AT_FDCWD, path_in(paths, "envelopes", id).text);
-	struct bytes rest = text_bytes(text != NULL ? text : "");
-	struct quarantine_envelope envelope = {.count = 0};
+	char *text = file_read_at(AT_FDCWD, envelope_path(paths, area, id).text);
 	bool is_valid = true;
 
-	while (rest.length > 0 && is_valid)
-		is_valid = add_record(&envelope, line_take(&rest), id);
+	*out = (struct quarantine_envelope){};
+	if (text == nullptr)
+		return errno == ENOENT;
+	for (struct bytes rest = text_bytes(text); rest.length > 0 && is_valid;)
+		is_valid = add_record(out, line_take(&rest), id);
 	free(text);
-	if (is_valid)
-		return envelope;
-	free(envelope.records);
-	return (struct quarantine_envelope){.count = 0};
+	if (!is_valid) {
+		free(out->records);
+		*out = (struct quarantine_envelope){};
+	}
+	return true;
 }
 
-bool quarantine_read_ids(const struct paths *paths, struct quarantine_ids *out)
+bool quarantine_read_ids(const struct paths *paths, enum quarantine_area area, struct quarantine_ids *out)
 {
 	struct dirent **entries;
-	int count = scandir(path_in(paths, "envelopes", "").text, &entries, is_id, alphasort);
+	int count = scandir(envelope_path(paths, area, "").text, &entries, is_id, alphasort);
 
 	*out = (struct quarantine_ids){.count = 0};
 	if (count < 0)
-		return false;
+		return errno == ENOENT;
 	for (int i = 0; i < count; i++) {
 		memcpy(array_add(&out->list, &out->count, sizeof *out->list), entries[i]->d_name,
 		        QUARANTINE_ID_SIZE);
@@ -230,32 +298,52 @@ bool quarantine_read_ids(const struct paths *paths, struct quarantine_ids *out)
 	return true;
 }
 
-bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context)
+/* Returns false only if `path` is known not to exist. Records any other failure in `scan`. */
+static bool may_exist(struct path path, struct quarantine_scan *scan)
 {
-	struct quarantine_ids ids;
+	struct stat file;
 
-	if (!quarantine_read_ids(paths, &ids))
+	if (lstat(path.text, &file) == 0)
+		return true;
+	if (errno == ENOENT)
 		return false;
-	for (unsigned i = 0; i < ids.count; i++) {
-		struct quarantine_envelope envelope = quarantine_read_envelope(paths, ids.list[i]);
-
-		if (envelope.count > 0)
-			visit(context, envelope, access(path_in(paths, "new", ids.list[i]).text, F_OK) == 0);
-		free(envelope.records);
-	}
-	free(ids.list);
+	scan->error = errno;
 	return true;
 }
 
-int quarantine_open_message(const struct paths *paths, const char *id)
+struct quarantine_scan quarantine_list(
+        const struct paths *paths, enum quarantine_area area, quarantine_visit_fn *visit, void *context)
 {
-	return open(path_in(paths, "new", id).text, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct quarantine_scan scan = {};
+	struct quarantine_ids ids;
+
+	if (!quarantine_read_ids(paths, area, &ids))
+		return (struct quarantine_scan){.error = errno};
+	for (unsigned i = 0; i < ids.count; i++) {
+		const char *id = ids.list[i];
+		struct quarantine_envelope envelope;
+
+		if (!quarantine_read_envelope(paths, area, id, &envelope))
+			scan.error = errno;
+		else if (envelope.count > 0)
+			visit(context, envelope, may_exist(message_path(paths, area, id), &scan));
+		else if (may_exist(envelope_path(paths, area, id), &scan)) /* or it has just been deleted */
+			scan.damaged++;
+		free(envelope.records);
+	}
+	free(ids.list);
+	return scan;
+}
+
+int quarantine_open_message(const struct paths *paths, enum quarantine_area area, const char *id)
+{
+	return open(message_path(paths, area, id).text, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 }
 
 void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE])
 {
 	uint8_t start[HEADER_SCANNED_MAX];
-	int fd = quarantine_open_message(paths, id);
+	int fd = quarantine_open_message(paths, AREA_HELD, id);
 	ssize_t length = fd >= 0 ? read(fd, start, sizeof start) : 0;
 
 	close_if_open(fd);
@@ -267,10 +355,10 @@ static bool delete_file(const char *path)
 	return unlink(path) == 0 || errno == ENOENT;
 }
 
-bool quarantine_delete(const struct paths *paths, const char *id)
+bool quarantine_delete(const struct paths *paths, enum quarantine_area area, const char *id)
 {
-	return delete_file(path_in(paths, "new", id).text) &&
-	       delete_file(path_in(paths, "envelopes", id).text);
+	return delete_file(message_path(paths, area, id).text) &&
+	       delete_file(envelope_path(paths, area, id).text);
 }
 
 struct disk_space quarantine_disk_space(const struct paths *paths)
@@ -287,5 +375,6 @@ struct disk_space quarantine_disk_space(const struct paths *paths)
 
 uint64_t quarantine_stamp(const struct paths *paths)
 {
-	return file_stamp(path_in(paths, "envelopes", "").text);
+	return file_stamp(envelope_path(paths, AREA_HELD, "").text) +
+	       file_stamp(envelope_path(paths, AREA_RELEASED, "").text);
 }

@@ -2,9 +2,13 @@
  *
  * Quarantine storage in /var/lib/meshd-ingress/NET/quarantine: a Maildir plus envelope files.
  *
- *   tmp/          messages being received
- *   new/ID        a quarantined message with LF line endings; missing if 2.7 or older evicted it
- *   envelopes/ID  one JSON line per recipient (struct message_record)
+ *   tmp/                   messages being received
+ *   new/ID                 a quarantined message with LF line endings; missing if 2.7 or older evicted it
+ *   envelopes/ID           one JSON line per recipient (struct message_record)
+ *   released/ID            the copy of a released message; a link to new/ID while other recipients wait
+ *   released-envelopes/ID  the recipients to whom it was released, each with the time of the release
+ *
+ * A missing file or directory is empty. Any other failure to read one is an error.
  *
  * The ingress user owns the directory, so root must drop to that user first. All calls block and set errno on
  * failure.
@@ -62,6 +66,12 @@ struct quarantine_envelope {
 	unsigned count;
 };
 
+/* A message is in both areas if it was released to only some of its recipients. */
+enum quarantine_area { AREA_HELD, AREA_RELEASED };
+
+/* Returns the latest time among the records of `envelope`; 0 if it is empty. */
+int64_t quarantine_latest_time(struct quarantine_envelope envelope);
+
 /* Generates an ID for a message that arrived at `time_s`. */
 void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
 
@@ -84,31 +94,50 @@ void quarantine_discard_spool(const struct paths *paths, const char *id);
 bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
-/* Replaces a message's envelope, such as after a partial release. `envelope` must not be empty. */
-bool quarantine_write_envelope(const struct paths *paths, struct quarantine_envelope envelope);
+/*
+ * Keeps a copy of a message for the recipient in `record`, which has just been released to the server. On
+ * success the copy is on disk, and the caller may remove that recipient from AREA_HELD.
+ */
+[[nodiscard]] bool quarantine_keep_released(const struct paths *paths, const struct message_record *record);
 
-/* Reads an envelope; the caller frees its records. The result is empty if it is missing or malformed. */
-struct quarantine_envelope quarantine_read_envelope(const struct paths *paths, const char *id);
+/* Replaces the envelope of message `id`, such as after a partial release. If it is empty, deletes both. */
+[[nodiscard]] bool quarantine_update(const struct paths *paths, enum quarantine_area area, const char *id,
+        struct quarantine_envelope envelope);
+
+/* Reads an envelope; the caller frees its records. It is empty if it is missing or malformed, or on failure.
+ */
+[[nodiscard]] bool quarantine_read_envelope(const struct paths *paths, enum quarantine_area area,
+        const char *id, struct quarantine_envelope *out);
 
 /* Reads the IDs of all messages, oldest first, without opening any. The list is empty on failure. */
 struct quarantine_ids {
 	char (*list)[QUARANTINE_ID_SIZE]; /* owned */
 	unsigned count;
 };
-bool quarantine_read_ids(const struct paths *paths, struct quarantine_ids *out);
+[[nodiscard]] bool quarantine_read_ids(
+        const struct paths *paths, enum quarantine_area area, struct quarantine_ids *out);
 
-/* Calls `visit` for each readable envelope, oldest first. `has_content` is false if new/ID is missing. */
+struct quarantine_scan {
+	int error;        /* the errno of a failed read, or 0 */
+	unsigned damaged; /* envelopes that are malformed */
+};
+
+/*
+ * Calls `visit` for each valid envelope, oldest first, even if others cannot be read. `has_content` is false
+ * if the message is missing.
+ */
 typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envelope, bool has_content);
-bool quarantine_list(const struct paths *paths, quarantine_visit_fn *visit, void *context);
+[[nodiscard]] struct quarantine_scan quarantine_list(
+        const struct paths *paths, enum quarantine_area area, quarantine_visit_fn *visit, void *context);
 
 /* Returns a descriptor to read the message, or -1. */
-int quarantine_open_message(const struct paths *paths, const char *id);
+int quarantine_open_message(const struct paths *paths, enum quarantine_area area, const char *id);
 
-/* Reads the message's Subject; "" if it has none, or is missing. */
+/* Reads the Subject of a message in AREA_HELD; "" if it has none, or cannot be read. */
 void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
 
 /* Deletes the message and its envelope. Missing files are ignored. */
-bool quarantine_delete(const struct paths *paths, const char *id);
+bool quarantine_delete(const struct paths *paths, enum quarantine_area area, const char *id);
 
 /* Returns the size and free space of the quarantine's file system, or zeroes if they are unknown. */
 struct disk_space quarantine_disk_space(const struct paths *paths);

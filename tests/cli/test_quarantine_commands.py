@@ -96,7 +96,8 @@ def test_release_reports_ingress_result(server, quarantine, monkeypatch):
 
     monkeypatch.setenv("PATH", f"{server.prefix}:{os.environ['PATH']}")
     ingress(f'[ "$*" = "--net {NET} --prefix {server.prefix} --release {WHOLE["id"]}" ]')
-    assert server.ok("quarantine", "release", "aaa1") == f"The mail server accepted {WHOLE['id']}.\n"
+    accepted, note = server.ok("quarantine", "release", "aaa1").split("\n", 1)
+    assert accepted == f"The mail server accepted {WHOLE['id']}." and "kept for seven days" in note
     output = server.fails("quarantine", "release", "aaa2", "aaa1")
     assert "only the envelope of" in output and "server accepted" in output
     ingress("echo attached")
@@ -233,6 +234,54 @@ def test_leave_keeps_the_images_volume_until_the_quarantine_is_empty(server, var
     assert advice in server.ok("leave", MESHD_IN_IMAGE="yes")
     server.ok("domain", "add", "luz.example")  # more mail may be quarantined
     assert advice not in server.ok("leave", MESHD_IN_IMAGE="yes")
+
+
+@pytest.fixture(params=["", "envelopes", f"envelopes/{WHOLE['id']}", "new"])
+def unreadable(request, server, quarantine):
+    """Makes one part of the quarantine unreadable for the ingress's user, as a copy made by root does."""
+    path, is_root = quarantine / request.param, os.geteuid() == 0
+    if is_root:
+        server.prefix.chmod(0o755)
+        for each in {quarantine.parent, *quarantine.parent.rglob("*")} - {path}:
+            os.chown(each, 65534, 65534)
+    path.chmod(0o700 if is_root else 0)
+    yield request.param
+    path.chmod(0o700)
+
+
+def test_unreadable_quarantine_is_not_empty(server, quarantine, unreadable):
+    for words in ("list", "--json list", "list --to marta@luz.example", "delete --yes --to luz.example"):
+        assert "chown -hR meshd-ingress" in server.fails("quarantine", *words.split()), words
+    assert "Permission denied" in server.fails("quarantine", "release", "aaa1")
+    assert "more than 30 days old" in server.fails("config", "set", "quarantine", "30", "100")
+    can_count = unreadable not in ("", "envelopes")
+    warning = "2 quarantined messages" if can_count else "cannot be read and may hold mail"
+    assert warning in server.ok("backup", server.prefix / "backup.tar")
+    steps = server.ok("leave", MESHD_IN_IMAGE="yes")
+    assert "meshctl quarantine list" in steps and "and its volume" not in steps
+    (quarantine / unreadable).chmod(0o700)
+    assert (quarantine / "new" / WHOLE["id"]).read_text(encoding="utf-8") == MESSAGE
+
+
+def test_missing_quarantine_is_empty(server):
+    (server.prefix / "var/lib/meshd-ingress" / NET).mkdir(parents=True)
+    assert server.ok("quarantine", "list") == "The quarantine is empty.\n"
+    assert "leaves out" not in server.ok("backup", server.prefix / "backup.tar")
+
+
+def test_damaged_envelope_is_not_an_empty_quarantine(server, quarantine):
+    for path in quarantine.glob("envelopes/*"):
+        path.write_text("{")
+    assert server.ok("quarantine", "list").startswith("2 messages in")
+
+
+def test_released_copies_count_only_for_deletion(server, quarantine):
+    (quarantine / "envelopes").rename(quarantine / "released-envelopes")
+    (quarantine / "new").rename(quarantine / "released")
+    assert "leaves out" not in server.ok("backup", server.prefix / "backup.tar")
+    assert "and its volume" in server.ok("leave", MESHD_IN_IMAGE="yes")
+    assert "2 released messages are selected" in server.run("quarantine", "delete", "--all")[1]
+    assert (quarantine / "released" / WHOLE["id"]).exists()
 
 
 def test_logs_each_deleted_copy(server, quarantine):

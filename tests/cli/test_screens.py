@@ -390,6 +390,14 @@ def test_remedy_deletes_something_only_on_proof_of_harm(render):
     assert "delete" not in remedy_of(render, "ns_faulty")
 
 
+@pytest.mark.parametrize("count", [{}, {"count": 3}])
+def test_low_disk_space_is_no_reason_to_delete_quarantined_mail(render, count):
+    warning = {"code": "quarantine_full", "detail": "disk", "age_s": 300, **count}
+    screen = render("status", {**load("status"), "warnings": [warning]})
+    assert "Free some disk space" in screen
+    assert "delete --all" not in screen and "quarantine is full" not in screen
+
+
 def test_every_failure_code_has_text(render):
     names = re.findall(
         r'\[FAILURE_\w+\] = "(.*)"', (SOURCE / "proto/util/reason.c").read_text(encoding="utf-8")

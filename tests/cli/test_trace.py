@@ -201,6 +201,25 @@ def test_shows_how_mail_left_the_quarantine(search, outcome, text, since):
     assert screen.count("Was in quarantine") == 1 and f"{text} {local_time(1)}" in screen
 
 
+@pytest.mark.parametrize("is_logged", [True, False])
+def test_gives_the_id_of_a_released_copy(server, search, is_logged):
+    copy, directory = (
+        record(1, 1, "quarantined"),
+        server.prefix / "var/lib/meshd-ingress" / NET / "quarantine",
+    )
+    log = [record(1, 5, "quarantined"), record(1, 1, "released")]
+    assert "quarantine release" not in search(log, "marta")
+    for name in ("released", "released-envelopes"):
+        (directory / name).mkdir(parents=True)
+        (directory / name / copy["id"]).write_text(json.dumps(copy))
+    screen = search(log if is_logged else [], "marta")
+    assert screen.count("Was in quarantine") == 1 and f"meshctl quarantine release {copy['id']}" in screen
+    assert "--to" not in screen
+    second = {**copy, "recipient": "pepe@luz.example"}
+    (directory / "released-envelopes" / copy["id"]).write_text(f"{json.dumps(copy)}\n{json.dumps(second)}")
+    assert f"release {copy['id']} --to ADDRESS" in search(log, "marta")
+
+
 def test_outbound_mail_is_queued_or_has_left_the_queue(search):
     screen = search([SENT], "tia", queued=[{**OUTBOUND, "reason": "450 later"}])
     assert "queued at the exit ana" in screen and "> 450 later" in screen and "Handed over" not in screen

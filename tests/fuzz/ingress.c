@@ -103,7 +103,7 @@ static void decide(struct transaction *transaction, struct relay_session *sessio
 	        .needs_tls = transaction->needs_tls};
 	struct exchange_result result;
 	const struct verdict_facts facts = {
-	        relay.key, envelope, &result, client.is_original, POSTMASTER_ACCEPTED};
+	        relay.key, envelope, &result, client.is_original, POSTMASTER_ACCEPTED, plan.has_message, 0};
 	struct deferrals deferrals = {.count = 0};
 	struct verdict own = plan.has_message ? (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE}
 	                                      : verdict_before_recipient(envelope);

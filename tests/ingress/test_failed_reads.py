@@ -56,3 +56,15 @@ def test_quarantined_message_is_deleted(home, server):
     with out_of_descriptors(home):
         next(rig.STATE.glob("quarantine/envelopes/*")).unlink()
     home.wait_for(quarantine_count=1)
+
+
+def test_unreadable_envelope_is_reported_and_hides_no_other(home, server):
+    server.replies["."] = "550 5.7.1 No"
+    home.connect().send()
+    home.stop()
+    unreadable = rig.STATE / "quarantine/envelopes/20270101-000000-00000000"
+    unreadable.mkdir()
+    home.start()
+    home.wait_for(quarantine_count=1, quarantine_error="Is a directory")
+    unreadable.rmdir()
+    home.wait_for(quarantine_count=1, quarantine_error="")

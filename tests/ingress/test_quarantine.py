@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.ingress import rig
-from tests.support import sandbox, schema
+from tests.support import schema
 
 pytestmark = pytest.mark.namespaces(seconds=15)
 
@@ -21,15 +21,6 @@ ROOM, SIZE_LIMIT, DISK_LIMIT = 0, 1, 3  # enum quarantine_limit
 
 def body_of(size):
     return b"Subject: large\r\n\r\n" + (b"x" * 1023 + b"\r\n") * (size // 1024)
-
-
-@pytest.fixture
-def quarantine(build):
-    def run(*arguments):
-        environment = {"PATH": os.path.dirname(build.meshd), "LC_ALL": "C"}
-        return sandbox.run(build.meshctl, "quarantine", *arguments, check=False, env=environment)
-
-    return run
 
 
 @pytest.fixture
@@ -196,6 +187,18 @@ def test_full_quarantine_defers_mail_and_deletes_none(home, server, quarantine, 
     home.wait_for(quarantine_limit=ROOM)
     assert home.connect().send(b"Subject: retry").startswith("250")
     assert home.quarantine()[0]["content"].endswith(b"Subject: retry\n")
+
+
+def test_full_quarantine_logs_each_message_once(home, server, full):
+    def attempt(size):
+        session = home.connect()
+        session.mail(sender=f"<x@out.test> SIZE={size}")
+        assert {session.command(f"RCPT TO:<gone+{number}@luz.test>") for number in range(20)} == {FULL}
+
+    server.replies = {"RCPT TO:<gone": "550 5.1.1 Unknown"}
+    for size in (100, 100, 200, 100, 200):
+        attempt(size)
+    assert home.outcomes()[1:] == [("gone+0", "deferred")] * 2
 
 
 @pytest.mark.parametrize("is_live", [False, True])

@@ -7,6 +7,7 @@ import pytest
 
 from tests.e2e import recipient_lists
 from tests.e2e.clock import Clock
+from tests.e2e.dovecot import Dovecot
 from tests.e2e.remedies.helpers import CRITICAL, OK, WARNING, check, luz_offline, queue_at, run_remedy
 from tests.e2e.remedies.helpers import send_through
 from tests.e2e.scenario import LUZ, SHOP
@@ -14,13 +15,14 @@ from tests.support import recipient_configs, smtp
 from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
 from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
-from tests.support.world import EXTERNAL_SENDER, NET
+from tests.support.world import EXTERNAL_SENDER, NET, mailbox_messages
 
 pytestmark = pytest.mark.sandbox(seconds=200)
 
 FILTER, FILTER_TRANSPORT = "127.0.0.1:10024", "smtp:[127.0.0.1]:10024"
 MARTA = f"marta@{LUZ}"
 TEO = "teo.example"
+REJECT_SENDER = f"smtpd_sender_restrictions=check_sender_access inline:{{{EXTERNAL_SENDER}=REJECT}}"
 
 # A Postfix policy service with Stalwart's limit: 25 RCPTs for each sender domain and valid recipient.
 RATE_LIMIT = """
@@ -181,6 +183,75 @@ def test_a_mailbox_is_full(community, luz):
     start_filter(luz)
     run_remedy(community, "luz", finding)
     community.mail.wait(messages)
+
+
+@pytest.fixture
+def dovecot(community, luz):
+    """Dovecot at luz, where marta's mailbox is full."""
+    dovecot = Dovecot(luz, LUZ)
+    community.mail.deliver(MARTA)
+    dovecot.fill("marta")
+    yield dovecot
+    dovecot.stop()
+
+
+def queue_during_outage(community, *messages):
+    """Queues these (recipient, subject) at ana while luz is offline."""
+    connection = {"to": community["ana"].public, "machine": community.external}
+    with luz_offline(community):
+        for recipient, subject in messages:
+            with smtp.Session(**connection) as session:
+                session.command(f"EHLO {smtp.HELO_NAME}")
+                assert session.submit(recipient, "x", EXTERNAL_SENDER, subject).startswith("250")
+        wait_until("ana has tried", lambda: community.queue("ana").count("delay_reason") >= len(messages))
+    community.run("ana", f"meshctl check >/dev/null; meshctl queue flush {LUZ}")
+
+
+def copies_in(luz, user, subject):
+    return sum(each.user == user and f"\nSubject: {subject}\n" in each.text for each in mailbox_messages(luz))
+
+
+@pytest.mark.remedy("mailbox_full")
+def test_queued_mail_waits_for_a_mailbox_over_its_dovecot_quota(community, luz, dovecot):
+    """SPEC 9.6"""
+    assert offer_messages(community, 1)[0].startswith("552 5.2.2")
+    queue_during_outage(community, *[(MARTA, "waiting")] * 5, (f"pepe@{LUZ}", "other"))
+    wait_until("five wait", lambda: community.queue("ana").count("mailbox is full") == 5, SECONDS)
+    wait_until("pepe has his mail", lambda: copies_in(luz, "pepe", "other"), SECONDS)
+    finding = check(community, "luz", WARNING, "mailbox_full")
+    assert MARTA in luz.sh("meshctl status", check=False) and not community.quarantine("luz")
+    dovecot.make_room()
+    luz.sh(fix_commands(finding["remedy"])[-1], check=False)  # the warning lasts until mail has arrived
+    wait_until("all five have arrived", lambda: copies_in(luz, "marta", "waiting") == 5, SECONDS)
+    assert "mailbox_full" not in str(community.check("luz")["warnings"]) and not community.mail.bounces()
+
+
+def test_released_mail_that_dovecot_refuses_can_be_released_again(community, luz, dovecot):
+    """SPEC 9.7"""
+    configure(luz, REJECT_SENDER)
+    queue_during_outage(community, (MARTA, "released"))
+    wait_until("it is quarantined", lambda: community.quarantine("luz"), SECONDS)
+    community.run("luz", "meshctl quarantine release --all")
+    wait_until("Postfix has bounced it", lambda: copies_in(luz, "postmaster", "released"), SECONDS)
+    assert not community.quarantine("luz") and not copies_in(luz, "marta", "released")
+    dovecot.make_room()
+    *_, command = re.findall("meshctl quarantine release .*", community.run("luz", f"meshctl trace {MARTA}"))
+    community.run("luz", command)
+    wait_until("it has arrived", lambda: copies_in(luz, "marta", "released"), SECONDS)
+
+
+@pytest.mark.remedy("quarantine_unreadable")
+def test_root_has_copied_the_quarantine(community, luz):
+    configure(luz, REJECT_SENDER)
+    queue_during_outage(community, (MARTA, "copied"))
+    wait_until("it is quarantined", lambda: community.quarantine("luz"), SECONDS)
+    luz.sh(f"chown -R root /var/lib/meshd-ingress/{NET}/quarantine/envelopes; systemctl restart {INGRESS}")
+    finding = community.wait_for_finding("luz", "quarantine_unreadable")
+    assert "quarantine_messages" not in community.status("luz")
+    run_remedy(community, "luz", finding)
+    wait_until("it is counted", lambda: community.check("luz").get("quarantine_messages") == 1, SECONDS)
+    community.run("luz", "meshctl quarantine release --all")
+    wait_until("it has arrived", lambda: copies_in(luz, "marta", "copied"), SECONDS)
 
 
 @pytest.mark.remedy("mta_queue_held")

@@ -33,6 +33,7 @@ static int teardown(void **state)
 	(void)state;
 	scratch_destroy(&ingress.paths);
 	quarantine_index_fini(&ingress.quarantine);
+	quarantine_index_fini(&ingress.released);
 	record_fini(&ingress_status_schema, status);
 	return 0;
 }
@@ -97,7 +98,7 @@ static void status_and_summary_track_quarantine(void **state)
 	assert_string_equal(summary.entries[0].recipient, "luz@luz.test");
 	assert_string_equal(summary.entries[0].subject, "año");
 
-	quarantine_delete(&ingress.paths, newest.id);
+	quarantine_delete(&ingress.paths, AREA_HELD, newest.id);
 	ingress.quarantine_stamp++; /* the file system timestamp may not have changed */
 	records_maintain(&ingress);
 	assert_true(status->quarantine_count == 10 && status->quarantine_newest_s == now_s - 2);

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "proto/ingress/full_mailboxes.h"
 #include "tests/unit/support/cluster.h"
 
 static struct node *const luz = &cluster.nodes[LUZ];
@@ -163,6 +164,28 @@ static void warns_only_if_quarantine_is_full(void **state)
 	assert_string_equal(cluster_warning(LUZ, FINDING_QUARANTINE_FULL)->detail, "disk");
 }
 
+static void names_full_mailboxes_while_their_mail_is_retried(void **state)
+{
+	struct full_mailboxes *mailboxes = &report->full_mailboxes;
+	int64_t now_s = cluster.now.wall_ms / 1000;
+
+	(void)state;
+	for (char user[] = "a@luz.test"; user[0] < 'a' + FULL_MAILBOXES_MAX; user[0]++)
+		full_mailboxes_add(mailboxes, user, now_s - FULL_MAILBOX_GAP_S - 1);
+	expect("ok");
+	assert_null(cluster_warning(LUZ, FINDING_MAILBOX_FULL));
+	full_mailboxes_add(mailboxes, "marta@luz.test", now_s);
+	full_mailboxes_add(mailboxes, "pepe@luz.test", now_s);
+	full_mailboxes_add(mailboxes, "marta@luz.test", now_s);
+	expect("ok");
+	assert_int_equal(cluster_warning(LUZ, FINDING_MAILBOX_FULL)->count, 2);
+	assert_string_equal(
+	        cluster_warning(LUZ, FINDING_MAILBOX_FULL)->reason.text, "marta@luz.test, pepe@luz.test");
+	full_mailboxes_remove(mailboxes, "marta@luz.test");
+	expect("ok");
+	assert_string_equal(cluster_warning(LUZ, FINDING_MAILBOX_FULL)->reason.text, "pepe@luz.test");
+}
+
 static void sums_daily_message_counts_per_relay(void **state)
 {
 	static struct relay_count counts[] = {{.day = 1, .messages = 3}, {.day = 2, .messages = 4},
@@ -241,5 +264,6 @@ UNIT_MAIN(CLUSTER_TEST(ignores_last_report_from_killed_ingress),
         CLUSTER_TEST(only_relays_need_mta_on_vpn_address),
         CLUSTER_TEST(warns_if_server_cannot_see_client_address),
         CLUSTER_TEST(warns_only_if_quarantine_is_full), CLUSTER_TEST(sums_daily_message_counts_per_relay),
+        CLUSTER_TEST(names_full_mailboxes_while_their_mail_is_retried),
         CLUSTER_TEST(ipv4_only_card_flag_survives_outage),
         T(report_expires_after_two_minutes_but_counters_remain))

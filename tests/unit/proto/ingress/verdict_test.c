@@ -23,14 +23,19 @@ static struct deferrals deferrals;
 static enum outcome outcome_of(const struct envelope *envelope, const struct exchange_result *result,
         bool saw_original_client, enum postmaster postmaster)
 {
-	const struct verdict_facts facts = {relay, envelope, result, saw_original_client, postmaster};
+	const struct verdict_facts facts = {.relay = relay,
+	        .envelope = envelope,
+	        .result = result,
+	        .saw_original_client = saw_original_client,
+	        .postmaster = postmaster};
 
 	return verdict_after_reply(&deferrals, 0, &facts).outcome;
 }
 
 static enum outcome deferred_at(int64_t hour, const struct envelope *envelope, enum postmaster postmaster)
 {
-	const struct verdict_facts facts = {relay, envelope, &deferral, true, postmaster};
+	const struct verdict_facts facts = {
+	        .relay = relay, .envelope = envelope, .result = &deferral, .postmaster = postmaster};
 
 	return verdict_after_reply(&deferrals, hour * HOUR_MS, &facts).outcome;
 }
@@ -80,6 +85,30 @@ static void deferral_timer_resets_after_outage(void **state)
 	(void)state;
 	deferred_at(1, &queued, POSTMASTER_ACCEPTED);
 	assert_int_equal(deferred_at(49, &queued, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+	forget_deferrals();
+}
+
+/* SPEC 9.6 */
+static void full_mailbox_is_final_only_for_a_live_sender(void **state)
+{
+	const struct exchange_result full = {.step = STEP_RCPT, .code = 552, .is_mailbox_full = true};
+
+	(void)state;
+	assert_int_equal(outcome_of(&live, &full, true, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&live, &full, false, POSTMASTER_ACCEPTED), OUTCOME_REFUSED);
+	assert_int_equal(outcome_of(&queued, &full, true, POSTMASTER_ACCEPTED), OUTCOME_DEFERRED);
+	forget_deferrals();
+}
+
+static void full_table_quarantines_instead_of_letting_mail_expire(void **state)
+{
+	const struct attempt attempt = {relay, &queued, queued.recipient, 0};
+
+	(void)state;
+	deferrals = (struct deferrals){calloc(DEFERRALS_MAX, sizeof *deferrals.entries), DEFERRALS_MAX};
+	assert_true(deferrals_record_full_mailbox(&deferrals, &attempt));
+	assert_true(deferrals_end_mailbox_wait(&deferrals, &attempt, 60));
+	assert_false(deferrals_record_full_quarantine(&deferrals, &attempt));
 	forget_deferrals();
 }
 
@@ -156,7 +185,9 @@ static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void *
 	assert_int_equal(verdict_on_postmaster(&hung_up, &no_connection), POSTMASTER_UNKNOWN);
 }
 
-UNIT_MAIN(T(queued_mail_never_bounces), T(rejection_is_final_only_if_direct_delivery_would_fail),
+UNIT_MAIN(T(full_mailbox_is_final_only_for_a_live_sender),
+        T(full_table_quarantines_instead_of_letting_mail_expire), T(queued_mail_never_bounces),
+        T(rejection_is_final_only_if_direct_delivery_would_fail),
         T(deferral_limit_requires_queued_mail_and_working_postmaster), T(deferral_timer_resets_after_outage),
         T(queued_loops_and_unsafe_addresses_are_quarantined), T(unforwardable_live_mail_fails_in_session),
         T(banned_probe_leaves_postmaster_unknown),
