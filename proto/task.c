@@ -587,7 +587,7 @@ void tasks_trigger(struct context *ctx, enum trigger trigger)
 
 		if (trigger == ON_RELOAD)
 			apply_settings(ctx, type);
-		if ((job_types[type].task.triggers & trigger) == 0)
+		if ((job_types[type].task.triggers & (trigger == ON_RECONNECT ? ON_CHECK : trigger)) == 0)
 			continue;
 		for (unsigned i = 0; i < schedule->count; i++) {
 			refresh(ctx, type, &schedule->entries[i]);

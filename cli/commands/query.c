@@ -14,10 +14,12 @@
 #include "cli/render/messages.h"
 #include "cli/render/text.h"
 #include "proto/health/finding.h"
+#include "proto/smtp/smtp_command.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/reason.h"
 #include "store/codec/json_file.h"
+#include "store/codec/lines.h"
 #include "store/state/quarantine.h"
 
 enum exit_status query_print(const struct cli *cli, render_fn *render, json_t *view)
@@ -147,8 +149,28 @@ enum exit_status command_log(struct cli *cli)
 	return cli_option(cli, "--follow") != NULL ? follow_log(cli, events) : print_events(cli, events);
 }
 
+/* Parses "FROM,UNTIL,OUTAGES" into the `offline` object of an alert. Returns nullptr if it is invalid. */
+static json_t *parse_offline_period(const char *text)
+{
+	static const char *const fields[] = {"from_s", "until_s", "outages"};
+	struct bytes rest = text_bytes(text);
+	json_t *period = json_object();
+
+	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
+		uint64_t number;
+
+		if (!field_number(command_take_word(&rest, ','), INT64_MAX, &number)) {
+			json_decref(period);
+			return nullptr;
+		}
+		json_object_set_new(period, fields[i], json_integer((json_int_t)number));
+	}
+	return period;
+}
+
 enum exit_status command_alert(struct cli *cli)
 {
+	const char *offline = cli_option(cli, "--offline");
 	json_t *answer, *view;
 	enum exit_status status = query_fetch(cli, "status", 0, NULL, &answer);
 
@@ -156,6 +178,8 @@ enum exit_status command_alert(struct cli *cli)
 		return status;
 	view = alert_view_new(answer, cli->argv[0], cli->argc - 1, cli->argv + 1);
 	json_decref(answer);
+	if (offline != nullptr)
+		json_object_set_new(view, "offline", parse_offline_period(offline));
 	return query_print(cli, render_alert, view);
 }
 

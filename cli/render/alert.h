@@ -17,5 +17,8 @@
  */
 json_t *alert_view_new(json_t *status, const char *kind, unsigned count, char *const *subjects);
 
-/* Prints the alert; a render_fn (render.h). */
+/*
+ * Prints the alert; a render_fn (render.h). If the view has an `offline` object, with `from_s`, `until_s` and
+ * `outages`, a firing alert reports that period instead of any findings, and a recovery notice mentions it.
+ */
 void render_alert(FILE *out, const json_t *view);

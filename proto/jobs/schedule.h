@@ -23,6 +23,7 @@ enum trigger {
 	ON_SERVER_HINT = 4,  /* a local mail server started or stopped listening */
 	ON_DNSSEC_CHECK = 8, /* `meshctl dnssec` */
 	ON_EXIT_OUTAGE = 16, /* the ingress deferred outbound mail because no exit answered */
+	ON_RECONNECT = 32,   /* this machine is back online; applies to every task with ON_CHECK */
 };
 
 enum subjects {

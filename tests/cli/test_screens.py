@@ -334,6 +334,20 @@ def test_alert_starts_with_finding_and_omits_untrusted_text(render):
             assert "EVIL" not in render("alert resolved other.example", status)
 
 
+@pytest.mark.parametrize(
+    "kind, outages, headline, sentence",
+    [
+        ("firing", 1, "WARNING: this machine was offline", "offline from {} to {}."),
+        ("firing", 3, "WARNING: this machine keeps going offline", "offline 3 times between {} and {}."),
+        ("resolved", 1, "Problem resolved", "offline from {} to {}."),
+    ],
+)
+def test_alert_says_when_the_machine_was_offline(render, kind, outages, headline, sentence):
+    alert = render(f"alert {kind} --offline 1800000000,1800000660,{outages} offline", load("status"))
+    assert alert.startswith(f"{headline}\n")
+    assert sentence.format("2027-01-15 08:00", "2027-01-15 08:11") in alert
+
+
 def test_alert_includes_full_remedy(render):
     """If a remedy uses a new meshd field, add that field to the table in cli/render/alert.c."""
     warnings = [each for each in load("findings") if "sponsor" not in each.get("member", {})]

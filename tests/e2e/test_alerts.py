@@ -6,9 +6,11 @@ server that requires an SPF pass. tests/simulation/fault_pairs.c tries many more
 """
 
 import contextlib
+import datetime
 import email
 import email.policy
 import json
+import re
 import threading
 
 import pytest
@@ -23,7 +25,7 @@ from tests.support.remedy import fix_commands
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, REGISTRAR, mailbox_messages
 
-pytestmark = [pytest.mark.sandbox(seconds=350), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=470), pytest.mark.ordered]
 
 RELAYS = ("vps", "ana", "rosa")
 SESSIONS = 4  # at each relay that is overloaded
@@ -123,15 +125,6 @@ def overloaded(community, *relays):
         is_over.set()
 
 
-def test_capture_by_overload_raises_one_alert_that_names_the_remaining_relay(community):
-    """SPEC 16.5"""
-    with overloaded(community, "ana", "rosa"):
-        wait_for_problems(community, "relays_not_connected/others_remain")
-        alert = receive_alert(community, operator_mail, "arrives only through vps.")
-    assert "overloading" in alert and "cutting" not in alert
-    assert alerts_in(operator_mail(community)) == [alert]
-
-
 def alert_causes(community):
     """Retests luz, and returns what would send an alert if it lasted."""
     return [each["cause"] for each in community.check("luz")["alert_subjects"]]
@@ -139,6 +132,39 @@ def alert_causes(community):
 
 def wait_until_quiet(community):
     wait_until("nothing at luz would alert", lambda: not alert_causes(community), SECONDS, interval=2)
+
+
+def test_after_being_offline_the_operator_gets_one_message_that_says_when(community):
+    """SPEC 12.2. offline_report_test.c tries more timings, and outages that are too short to report."""
+    wait_until("the test alert arrives", lambda: "[TEST]" in str(operator_mail(community)), SECONDS)
+    luz, earlier = community["luz"], set(operator_mail(community))
+    luz.sh("iptables -I OUTPUT ! -o lo -j DROP")
+    community.wait_for_finding("luz", "offline")
+    receive_alert(community, postmaster_mail, "appears to be offline")
+    luz.sh("iptables -D OUTPUT ! -o lo -j DROP")
+
+    def is_resolved():
+        assert "resolv.conf" not in luz.sh("meshctl status", check=False)
+        return [text for text in postmaster_mail(community) if f"[RESOLVED {LUZ}]" in text]
+
+    wait_until("the report arrives", lambda: set(operator_mail(community)) - earlier, SECONDS, interval=1)
+    (recovery,) = wait_until("the postmaster has the recovery notice", is_resolved, SECONDS, interval=2)
+    wait_until_quiet(community)
+    (report,) = set(operator_mail(community)) - earlier
+    assert "Subject: [ALERT offline] WARNING: this machine was offline" in report
+    times = re.search(r"was offline from (.*) to (.*)\.", report)
+    start, end = (datetime.datetime.fromisoformat(each) for each in times.groups())
+    assert 11 <= (end - start).total_seconds() / 60 <= 16 and times[0] in recovery
+
+
+def test_capture_by_overload_raises_one_alert_that_names_the_remaining_relay(community):
+    """SPEC 16.5"""
+    earlier = alerts_in(operator_mail(community))
+    with overloaded(community, "ana", "rosa"):
+        wait_for_problems(community, "relays_not_connected/others_remain")
+        alert = receive_alert(community, operator_mail, "arrives only through vps.")
+    assert "overloading" in alert and "cutting" not in alert
+    assert sorted(alerts_in(operator_mail(community))) == sorted([*earlier, alert])
 
 
 def test_a_forgotten_domain_alerts_at_the_home(community):

@@ -9,7 +9,11 @@
 
 #include "proto/health/warnings/warnings.h"
 
-enum { ALERT_WORD_SIZE = 48 };
+enum {
+	ALERT_WORD_SIZE = 48,
+	ALERT_DELAY_S = 600, /* outlasts a reboot or a restart of the VPN */
+	ALERT_REMINDER_S = 86400,
+};
 
 /* Fields that do not apply are "". */
 struct alert_subject {

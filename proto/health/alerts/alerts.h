@@ -10,7 +10,8 @@
  * every ALERT_REMINDER_S.
  *
  * An alert that cannot be sent is retried, and the local postmaster gets one copy in the meantime. If the
- * problem ends first, only the postmaster gets the recovery notice.
+ * problem ends first, only the postmaster gets the recovery notice. If this machine was offline, the operator
+ * gets a report instead (offline_report.h), and whatever the outage hid has to fail again before it alerts.
  *
  * Each subject is persisted with the time it started failing, so a restart does not repeat, lose or delay an
  * alert. The checks need time to rediscover a problem after startup, so a restored alert is kept for at least
@@ -18,7 +19,8 @@
  *
  * A successful alert marks the destination as verified, and a failed one clears that mark. An unverified
  * destination gets a test alert. New settings are therefore tested immediately, and the warning about failed
- * alerts (warnings.c) clears as soon as sending works.
+ * alerts (warnings.c) clears as soon as sending works. Nothing counts as a test while we are offline, nor
+ * does a notice for the postmaster alone.
  *
  * Task: JOB_ALERT. Effects: EFFECT_PERSIST.
  * Log events: EVENT_ALERT_RAISED, EVENT_ALERT_CLEARED, EVENT_ALERT_FAILED.
@@ -27,12 +29,12 @@
 #pragma once
 
 #include "proto/health/alerts/alert_subject.h"
+#include "proto/health/alerts/offline_report.h"
 
 #define PERSIST_ALERT "alert "
 #define PERSIST_ALERT_DESTINATION "alert-destination "
 
 enum {
-	ALERT_DELAY_S = 600,            /* outlasts a reboot or a restart of the VPN */
 	ALERT_START_MS = 60 * 1000,     /* no alerts this soon after startup, while services come up */
 	ALERT_REDETECT_MS = 600 * 1000, /* after startup, the slowest warnings reappear within this time */
 	ALERT_CLEAR_MS = 60 * 1000,     /* how long a problem must be gone to count as resolved */
@@ -40,8 +42,7 @@ enum {
 	ALERT_REVEALED_MS = 300 * 1000, /* time to retest a symptom after its cause has cleared */
 	ALERT_REVEALS_MAX = 3,          /* limits those retests, so that a flapping problem still alerts */
 	ALERT_HIDDEN_MS = 86400 * 1000, /* a problem that is hidden this long and reappears counts as new */
-	ALERT_REMINDER_S = 86400,
-	ALERT_WEEK_S = 7 * 86400, /* see alert_subject_is_weekly() */
+	ALERT_WEEK_S = 7 * 86400,       /* see alert_subject_is_weekly() */
 };
 
 /*
@@ -109,6 +110,9 @@ struct alerts {
 	struct alert_destination in_request;     /* destination of the pending job; not persisted */
 	enum alert_kind kind_in_request;         /* kind of the pending job; not persisted */
 	enum alert_audience audience_in_request; /* whom that job reaches if it succeeds; not persisted */
+	bool request_tests_destination;          /* that job's result updates `verified`; not persisted */
+	bool is_report_in_request;               /* that job is the offline report; not persisted */
+	struct offline_report offline;
 };
 
 /* Frees the contents of `alerts`. */
@@ -125,8 +129,8 @@ void alerts_run(struct alerts *alerts, struct context *ctx, const struct health_
         const struct path_checks *checks, const struct warnings *warnings);
 
 /*
- * Builds a request with all due alerts of one kind (failure or recovery), or else a test alert. Returns false
- * if nothing is due.
+ * Builds a request with all due alerts of one kind (failure or recovery), or else the offline report, or
+ * else a test alert. Returns false if nothing is due.
  */
 bool alerts_prepare(struct alerts *alerts, const struct context *ctx, const struct health_inputs *inputs,
         const struct path_checks *checks, struct job_request *request);

@@ -120,6 +120,20 @@ static bool should_reach_servers(const struct domain_audit *audit)
 	return audit->server_count > 0 && audit->security != DELEGATION_UNKNOWN;
 }
 
+bool domain_gets_direct_answer(const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+
+	return entry != nullptr && entry->audited_ms != 0 && audit_first_answer(&entry->audit)->has_answered;
+}
+
+bool domain_gets_only_resolver_answer(const struct health_inputs *inputs, const char *domain)
+{
+	const struct audited_domain *entry = domain_auditor_get(inputs->auditor, domain);
+
+	return entry != nullptr && entry->audit.resolver_answers && !should_reach_servers(&entry->audit);
+}
+
 static struct finding diagnose_no_response(const struct domain_audit *audit)
 {
 	struct reason reason = audit->reason;

@@ -85,6 +85,13 @@ bool domain_uses_relays_as_backup(
 /* Returns true if the latest audit of `domain` got no answer from its name servers or from our resolver. */
 bool domain_gets_no_dns_answer(const struct health_inputs *inputs, const char *domain);
 
+/* Returns true if one of the name servers for `domain` answered its latest audit. */
+bool domain_gets_direct_answer(const struct health_inputs *inputs, const char *domain);
+
+/* Returns true if our resolver answered that audit, but there is no sign that we can reach any name server.
+ */
+bool domain_gets_only_resolver_answer(const struct health_inputs *inputs, const char *domain);
+
 /* Returns the finding that the parent domain of `pool` is not registered. */
 struct finding domain_unregistered_pool(const char *pool);
 

@@ -20,6 +20,7 @@
 struct path {
 	const struct context *ctx;
 	const struct health_inputs *inputs;
+	const struct uplink *uplink;
 	const struct finding *answers; /* what is wrong with the name servers' answers for our name */
 	const struct member *relays[CARD_SELECTED_MAX]; /* selected by our card; may include this server */
 	unsigned relay_count;
@@ -150,6 +151,12 @@ static bool is_covered_by_own_relay(const struct path *path)
 	return path->relay_count == 2 && is_own_usable && is_other_absent;
 }
 
+/* Returns true if name servers were answering us directly when we last saw a friend. */
+static bool had_direct_dns(const struct uplink *uplink)
+{
+	return uplink->direct_dns_ms != 0 && uplink->direct_dns_ms + HEALTH_SILENCE_MS >= uplink->contact_ms;
+}
+
 static bool is_dns_down(const struct path *path)
 {
 	const struct settings *settings = path->ctx->settings;
@@ -158,9 +165,16 @@ static bool is_dns_down(const struct path *path)
 	if (seen->failures > 0 && (seen->reason->failure == FAILURE_NO_SYSTEM_RESOLVER ||
 	                                  seen->reason->failure == FAILURE_NO_CONFIGURED_RESOLVER))
 		return true;
-	/* A nearby resolver may answer from its cache while we are offline, so also check the audits. */
+	/*
+	 * A nearby resolver may answer from its cache while we are offline, so also check the audits. Its
+	 * answer counts only if a firewall may explain why the name servers are silent.
+	 */
 	for (unsigned i = 0; i < settings->domain_count; i++) {
-		if (!domain_gets_no_dns_answer(path->inputs, settings->domains[i].text))
+		const char *domain = settings->domains[i].text;
+
+		if (!domain_gets_no_dns_answer(path->inputs, domain) &&
+		        !(had_direct_dns(path->uplink) &&
+		                domain_gets_only_resolver_answer(path->inputs, domain)))
 			return false;
 	}
 	return true;
@@ -913,6 +927,34 @@ static void apply_settings(struct path_checks *checks, struct context *ctx)
 	checks->generation++;
 }
 
+static void update_uplink(struct uplink *uplink, struct context *ctx, const struct path *path)
+{
+	const struct settings *settings = ctx->settings;
+	const struct observation *lookup = task_get(ctx, JOB_DELEGATION, NO_SUBJECT);
+	bool was_broken = uplink->state == EVIDENCE_BROKEN;
+
+	for (unsigned i = 0; i < settings->friend_count; i++) {
+		const struct member *friend = members_find(path->inputs->members, settings->friends[i].key);
+
+		if (friend != nullptr)
+			uplink->contact_ms = max_ms(uplink->contact_ms, friend->last_seen_ms);
+	}
+	for (unsigned i = 0; i < settings->domain_count; i++) {
+		if (domain_gets_direct_answer(path->inputs, settings->domains[i].text))
+			uplink->direct_dns_ms = max_ms(ctx->now.mono_ms, 1);
+	}
+	if (settings->domain_count > 0 && settings->friend_count > 0 && is_offline(path))
+		uplink->state = EVIDENCE_BROKEN;
+	else if (health_connected_count(path->inputs) > 0 || (lookup->value_ms != 0 && lookup->failures == 0))
+		uplink->state = EVIDENCE_VERIFIED;
+	else
+		uplink->state = EVIDENCE_UNTESTED;
+	if (was_broken && uplink->state != EVIDENCE_BROKEN) {
+		uplink->reconnected_ms = max_ms(ctx->now.mono_ms, 1);
+		tasks_trigger(ctx, ON_RECONNECT);
+	}
+}
+
 void path_checks_run(struct path_checks *checks, struct context *ctx, const struct health_inputs *inputs,
         struct domain_auditor *auditor)
 {
@@ -922,9 +964,11 @@ void path_checks_run(struct path_checks *checks, struct context *ctx, const stru
 	if (!health_timer_is_due(&checks->timer, inputs, ctx->now.mono_ms))
 		return;
 	health_timer_restart(&checks->timer, inputs, ctx->now.mono_ms);
-	path = (struct path){.ctx = ctx, .inputs = inputs, .answers = &checks->audit.finding};
+	path = (struct path){
+	        .ctx = ctx, .inputs = inputs, .uplink = &checks->uplink, .answers = &checks->audit.finding};
 	if (checks->settings_generation != ctx->settings_generation)
 		apply_settings(checks, ctx);
+	update_uplink(&checks->uplink, ctx, &path);
 	if (checks->count == 0)
 		return;
 	path.relay_count = health_selected_relays(inputs, path.relays);

@@ -4,7 +4,7 @@
  * broken, and verified only if all are verified. Its diagnosis comes from the first broken stage, or else the
  * first untested one. On a new server, the diagnoses are the remaining setup steps.
  *
- * The checks start no jobs; they only read the state of other modules (inputs.h).
+ * The checks only read the state of other modules (inputs.h), but make them retest after a reconnection.
  *
  * Effects: EFFECT_PERSIST, and REFRESH to our relays when a local domain's MX changes (SPEC 6.4).
  * Log events: EVENT_HEALTH_OK, EVENT_HEALTH_FAILED.
@@ -40,12 +40,21 @@ struct path_check {
 	struct finding added_host; /* FINDING_MX_HOST_ADDED, or FINDING_NONE */
 };
 
+/* This machine's Internet connection. Times are monotonic, and 0 means not since startup. */
+struct uplink {
+	enum evidence_state state; /* broken as in FINDING_OFFLINE; verified by a friend or a DNS lookup */
+	int64_t contact_ms;        /* when a friend was last seen */
+	int64_t direct_dns_ms;     /* when our domains' name servers were last known to answer us */
+	int64_t reconnected_ms;    /* when it last stopped being broken */
+};
+
 /* Zero-initialize before use. */
 struct path_checks {
 	struct path_check *list; /* sorted by domain */
 	unsigned count;
 	uint64_t generation;          /* changes with the set of domains, and with any domain's state */
 	unsigned settings_generation; /* settings that `list` was built from */
+	struct uplink uplink;         /* never broken on a server without domains */
 	struct answer_audit audit;
 	struct health_timer timer;
 };
