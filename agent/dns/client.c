@@ -6,10 +6,12 @@
 #include <netdb.h>
 #include <poll.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/dns/resolver_state.h"
 #include "agent/jobs/blocking_io.h"
 #include "agent/net/dns_message.h"
 #include "agent/net/sockaddr.h"
@@ -30,6 +32,7 @@ enum {
 	EDNS_UDP_SIZE = 1232, /* bytes; a datagram of this size is not fragmented, even over IPv6 */
 	TRANSFER_RECORDS_MAX = 1000000,
 	SOA_SERIAL_FIELD = 2,
+	ALIASES_MAX = 8,
 };
 
 /* --- Answers and records --- */
@@ -58,6 +61,22 @@ struct dns_answer dns_answer_take(struct dns_answer *answer)
 void dns_answer_fini(struct dns_answer *answer)
 {
 	ldns_pkt_free(dns_answer_take(answer).packet);
+}
+
+bool dns_answer_is_empty(const struct dns_answer *answer)
+{
+	return ldns_rr_list_rr_count(answer->records) == 0;
+}
+
+void dns_canonical_name(const struct dns_answer *answer, const char *name, char out[DNS_NAME_SIZE])
+{
+	snprintf(out, DNS_NAME_SIZE, "%s", name);
+	for (unsigned i = 0; i < ALIASES_MAX; i++) {
+		const ldns_rr *alias = dns_find_record(answer->records, out, LDNS_RR_TYPE_CNAME);
+
+		if (alias == NULL || !dns_name_text(ldns_rr_rdf(alias, 0), out))
+			return;
+	}
 }
 
 bool dns_name_text(const ldns_rdf *rdf, char out[DNS_NAME_SIZE])
@@ -416,20 +435,35 @@ void dns_client_init(struct dns_client *client, const struct config *config, int
 		read_resolv_conf(client);
 }
 
-/* Returns the response with any rcode, or NULL. */
-static ldns_pkt *query_once(
-        struct dns_client *client, const struct address *resolver, const char *name, ldns_rr_type type)
+/* Like query_server(), but skips a silent resolver. A timeout raises the resolver's state to `on_timeout`. */
+static ldns_pkt *query_resolver(struct dns_client *client, const struct address *resolver, const char *name,
+        ldns_rr_type type, enum resolver_state on_timeout)
 {
+	if (resolver_state_get(resolver) == RESOLVER_SILENT) {
+		client->error = failure_reason(FAILURE_TIMEOUT);
+		return NULL;
+	}
+	int64_t timeout_ms = blocking_now_ms() + UDP_TIMEOUT_MS;
 	ldns_pkt *query = create_query(client, name, type, true);
-	ldns_pkt *response = exchange_once(client, resolver, DNS_UDP, query);
+	ldns_pkt *response = query_server(client, resolver, DNS_UDP, query);
 
+	if (response == NULL && blocking_now_ms() >= timeout_ms)
+		resolver_state_raise(resolver, on_timeout);
 	ldns_pkt_free(query);
 	return response;
 }
 
+/* Sends a query that depends only on the root servers, so that a second timeout is the resolver's fault. */
+static ldns_pkt *query_root_name(
+        struct dns_client *client, const struct address *resolver, const char *name, ldns_rr_type type)
+{
+	return query_resolver(client, resolver, name, type,
+	        resolver_state_get(resolver) == RESOLVER_PROMPT ? RESOLVER_SLOW : RESOLVER_SILENT);
+}
+
 static bool resolver_works(struct dns_client *client, const struct address *resolver)
 {
-	ldns_pkt *response = query_once(client, resolver, ".", LDNS_RR_TYPE_SOA);
+	ldns_pkt *response = query_root_name(client, resolver, ".", LDNS_RR_TYPE_SOA);
 	bool works;
 
 	if (response == NULL)
@@ -441,7 +475,8 @@ static bool resolver_works(struct dns_client *client, const struct address *reso
 	if (works)
 		return true;
 	/* Some forwarders refuse only the root, or unusual types. */
-	response = drop_if_error(client, query_once(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
+	response = drop_if_error(
+	        client, query_root_name(client, resolver, "a.root-servers.net", LDNS_RR_TYPE_A));
 	works = response != NULL;
 	ldns_pkt_free(response);
 	return works;
@@ -476,17 +511,56 @@ bool dns_client_start(
 	return false;
 }
 
+/* Tests whether a slow resolver responds at all. The name is random, since its cache may outlive its link. */
+static bool still_responds(struct dns_client *client, const struct address *resolver)
+{
+	char name[sizeof "meshd-ffffffff.root-servers.net"];
+
+	snprintf(name, sizeof name, "meshd-%08x.root-servers.net", randombytes_random());
+	ldns_pkt *response = query_root_name(client, resolver, name, LDNS_RR_TYPE_A);
+	bool has_responded = response != NULL;
+
+	ldns_pkt_free(response);
+	return has_responded;
+}
+
+/* Asks each resolver that is in `state`, and returns the first response that is not an error. */
+static ldns_pkt *query_resolvers_in(
+        struct dns_client *client, enum resolver_state state, const char *name, ldns_rr_type type)
+{
+	ldns_pkt *response = NULL;
+
+	for (unsigned i = 0; response == NULL && i < client->resolver_count; i++) {
+		const struct address *resolver = &client->resolvers[i].address;
+
+		if (resolver_state_get(resolver) != state ||
+		        (state == RESOLVER_SLOW && !still_responds(client, resolver)))
+			continue;
+		response = drop_if_error(client, query_resolver(client, resolver, name, type, RESOLVER_SLOW));
+	}
+	return response;
+}
+
 struct dns_answer dns_query_resolver(struct dns_client *client, const char *name, ldns_rr_type type)
 {
-	ldns_pkt *query = create_query(client, name, type, true), *response = NULL;
+	/* A resolver that times out in one round is slow in the last. */
+	static const enum resolver_state rounds[] = {RESOLVER_PROMPT, RESOLVER_PROMPT, RESOLVER_SLOW};
+	ldns_pkt *response = NULL;
 
-	for (unsigned i = 0; response == NULL && i < RESOLVER_ROUNDS * client->resolver_count; i++) {
-		const struct address *resolver = &client->resolvers[i % client->resolver_count].address;
-
-		response = drop_if_error(client, query_server(client, resolver, DNS_UDP, query));
-	}
-	ldns_pkt_free(query);
+	if (client->resolver_count > 0 && !dns_has_prompt_resolver(client))
+		client->error = failure_reason(FAILURE_TIMEOUT);
+	for (size_t i = 0; response == NULL && i < ARRAY_COUNT(rounds); i++)
+		response = query_resolvers_in(client, rounds[i], name, type);
 	return dns_answer_of(response, DNS_FROM_RESOLVER);
+}
+
+bool dns_has_prompt_resolver(const struct dns_client *client)
+{
+	for (unsigned i = 0; i < client->resolver_count; i++) {
+		if (resolver_state_get(&client->resolvers[i].address) == RESOLVER_PROMPT)
+			return true;
+	}
+	return false;
 }
 
 /* --- Authoritative servers --- */

@@ -61,15 +61,14 @@ struct dns_client {
 
 enum dns_source {
 	DNS_NO_ANSWER,
-	DNS_UNCONFIRMED, /* the resolver's answer may be local, and no name server could be asked (lookup.h)
-	                  */
+	DNS_UNCONFIRMED, /* from the resolver, but it may be local data (lookup.h) */
 	DNS_FROM_RESOLVER,
 	DNS_FROM_NAME_SERVER,
 };
 
 /* A NOERROR or NXDOMAIN response, and where it came from. All zero if the query failed. */
 struct dns_answer {
-	ldns_pkt *packet;                        /* owned */
+	ldns_pkt *packet;                        /* owned; only agent/dns/ reads it */
 	const ldns_rr_list *records, *authority; /* its sections */
 	enum dns_source source;
 	bool is_authoritative; /* it has the AA flag, or the resolver stood in for a name server */
@@ -85,6 +84,12 @@ struct dns_answer {
 struct dns_answer dns_answer_of(ldns_pkt *packet, enum dns_source source);
 struct dns_answer dns_answer_take(struct dns_answer *answer);
 void dns_answer_fini(struct dns_answer *answer);
+
+/* Returns true if the answer section has no record of any type, not even a CNAME. */
+bool dns_answer_is_empty(const struct dns_answer *answer);
+
+/* Follows the CNAME records in `answer` from `name`, and sets `out` to the last name of the chain. */
+void dns_canonical_name(const struct dns_answer *answer, const char *name, char out[DNS_NAME_SIZE]);
 
 /* Initializes a client with the resolvers from meshd.conf, or else /etc/resolv.conf. Borrows `config`. */
 void dns_client_init(struct dns_client *client, const struct config *config, int64_t timeout_ms);
@@ -102,9 +107,15 @@ bool dns_test_resolvers(struct dns_client *client);
 bool dns_client_start(struct dns_client *client, const struct config *config, int64_t timeout_ms,
         struct job_result *result);
 
-/* Queries the local resolvers, which may answer from cache. Jobs use dns_lookup() instead. */
+/*
+ * Queries the local resolvers, which may answer from cache. Jobs use dns_lookup() instead. Once a resolver
+ * has proved silent, no client in this process waits for it again.
+ */
 [[nodiscard]] struct dns_answer dns_query_resolver(
         struct dns_client *client, const char *name, ldns_rr_type type);
+
+/* Returns false if each of the client's resolvers has let a query time out. */
+bool dns_has_prompt_resolver(const struct dns_client *client);
 
 /*
  * Returns true if `server` is an IPv4 address to which this machine has no route. Always false on a relay or

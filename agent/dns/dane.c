@@ -43,41 +43,50 @@ struct tlsa_set dns_read_tlsa(const struct dns_answer *answer)
 	return set;
 }
 
-/*
- * Like dns_validate(), but if the result is inconclusive, asks the name servers instead of the resolver. Some
- * resolvers answer for the operator's own domains themselves, without signatures, as YunoHost's does.
- */
-static struct dns_answer validate_public(struct dns_validator *validator, const char *name, ldns_rr_type type)
+static bool has_signed_tlsa(const struct dns_answer *answer)
 {
-	struct dns_answer answer = dns_validate(validator, name, type);
-	struct dns_client client = *validator->client;
-	struct dns_validator direct;
-
-	if (answer.source != DNS_NO_ANSWER)
-		return answer;
-	client.resolver_count = 0;
-	dns_validator_init(&direct, &client, NULL);
-	answer = dns_validate(&direct, name, type);
-	dns_validator_fini(&direct);
-	return answer;
+	return answer->is_signed && dns_find_record(answer->records, NULL, LDNS_RR_TYPE_TLSA) != NULL;
 }
 
 /*
  * Looks up the TLSA records of `host`. Some unsigned zones, such as Microsoft 365's, fail that query, so
  * senders skip it for a provably unsigned host (RFC 7672 2.2.2), and this returns that proof instead. For an
- * alias, the CNAME record itself decides.
+ * alias, the CNAME record itself decides, and the records of a signed target come first (RFC 7672 2.2.3).
  */
 static struct dns_answer query_tlsa(struct dns_validator *validator, const char *host)
 {
-	DNS_ANSWER proof = validate_public(validator, host, LDNS_RR_TYPE_A);
+	DNS_ANSWER proof = dns_validate(validator, host, LDNS_RR_TYPE_A);
+	char target[DNS_NAME_SIZE];
 
-	if (!proof.is_signed && dns_find_record(proof.records, host, LDNS_RR_TYPE_CNAME) != NULL) {
+	dns_canonical_name(&proof, host, target);
+	bool is_alias = strcmp(target, host) != 0;
+
+	if (is_alias && proof.is_signed && dns_name_is_host(target)) {
+		DNS_ANSWER tlsa = dns_validate(validator, tlsa_text(target, NULL).name, LDNS_RR_TYPE_TLSA);
+
+		if (tlsa.source == DNS_NO_ANSWER || has_signed_tlsa(&tlsa))
+			return dns_answer_take(&tlsa);
+	} else if (is_alias && !proof.is_signed) {
 		dns_answer_fini(&proof);
-		proof = validate_public(validator, host, LDNS_RR_TYPE_CNAME);
+		proof = dns_validate(validator, host, LDNS_RR_TYPE_CNAME);
 	}
 	if (proof.source != DNS_NO_ANSWER && !proof.is_signed)
 		return dns_answer_take(&proof);
-	return validate_public(validator, tlsa_text(host, NULL).name, LDNS_RR_TYPE_TLSA);
+	return dns_validate(validator, tlsa_text(host, NULL).name, LDNS_RR_TYPE_TLSA);
+}
+
+bool dns_tlsa_base_domain(const struct dns_answer *tlsa, char out[DNS_NAME_SIZE])
+{
+	static const char prefix[] = "_25._tcp.";
+	const ldns_rr *question =
+	        tlsa->packet != NULL ? ldns_rr_list_rr(ldns_pkt_question(tlsa->packet), 0) : NULL;
+	char name[DNS_NAME_SIZE];
+
+	if (question == NULL || !dns_name_text(ldns_rr_owner(question), name) ||
+	        strncmp(name, prefix, strlen(prefix)) != 0)
+		return false;
+	snprintf(out, DNS_NAME_SIZE, "%s", name + strlen(prefix));
+	return true;
 }
 
 struct tlsa_set dns_validate_tlsa(
@@ -117,7 +126,7 @@ static void add_hosts(const struct mx_rrset *rrset, struct dane_answer *answer)
 static enum dane_status look_up_domain(
         struct dns_validator *validator, const char *domain, struct dane_answer *answer)
 {
-	DNS_ANSWER mx = validate_public(validator, domain, LDNS_RR_TYPE_MX);
+	DNS_ANSWER mx = dns_validate(validator, domain, LDNS_RR_TYPE_MX);
 	struct mx_rrset rrset;
 
 	if (!dns_read_mx_hosts(&mx, domain, &rrset))
@@ -132,8 +141,7 @@ static enum dane_status look_up_domain(
 			answer->host_count = 0;
 			return DANE_UNKNOWN;
 		}
-		answer->hosts[i].has_tlsa =
-		        tlsa.is_signed && dns_find_record(tlsa.records, NULL, LDNS_RR_TYPE_TLSA) != NULL;
+		answer->hosts[i].has_tlsa = has_signed_tlsa(&tlsa);
 	}
 	return DANE_SIGNED;
 }

@@ -17,5 +17,11 @@ struct tlsa_set dns_read_tlsa(const struct dns_answer *answer);
 struct tlsa_set dns_validate_tlsa(
         struct dns_client *client, struct dns_zone *zone, const char *host, struct dns_answer *kept);
 
+/*
+ * Sets `out` to the host at which dns_validate_tlsa() found `tlsa`: the MX host, or the target of its CNAME.
+ * Senders expect that name in the certificate. Returns false if `tlsa` is not the answer to a TLSA query.
+ */
+bool dns_tlsa_base_domain(const struct dns_answer *tlsa, char out[DNS_NAME_SIZE]);
+
 /* Finds the MX hosts of `domain` that have TLSA records, within 9 s. */
 void dns_look_up_dane(struct dns_client client, const char *domain, struct dane_answer *answer);

@@ -8,7 +8,7 @@
 #include "proto/util/assert.h"
 #include "proto/util/sorted.h"
 
-enum { ALIASES_MAX = 8, ZONE_CHANGES_MAX = 4 };
+enum { ZONE_CHANGES_MAX = 4 };
 
 /* --- Whom to believe --- */
 
@@ -72,11 +72,15 @@ struct dns_answer dns_lookup(
 
 	if (view == DNS_UNCACHED || client->resolver_count == 0)
 		return ask_zones(client, name, type, ZONE_CHANGES_MAX);
+	if (view == DNS_PUBLIC && !dns_has_prompt_resolver(client))
+		view = DNS_FRESH;
 	if (view == DNS_FRESH)
 		ask_name_servers(client, name, type, &answer);
 	if (answer.source == DNS_NO_ANSWER)
 		ask_resolver(*client, name, type, &answer);
-	if (view == DNS_PUBLIC && answer.source == DNS_UNCONFIRMED)
+	if (view == DNS_PUBLIC &&
+	        (answer.source == DNS_UNCONFIRMED ||
+	                (answer.source == DNS_NO_ANSWER && !dns_has_prompt_resolver(client))))
 		ask_name_servers(client, name, type, &answer);
 	return answer;
 }
@@ -107,8 +111,8 @@ struct dns_addresses dns_lookup_addresses(struct dns_client *client, enum dns_vi
 {
 	DNS_ANSWER ipv4 = dns_lookup(client, view, name, LDNS_RR_TYPE_A);
 	/* A resolver that shows a public IPv4 address is not hiding the name. */
-	DNS_ANSWER ipv6 = dns_lookup(
-	        client, ipv4.source == DNS_FROM_RESOLVER ? DNS_LOCAL : view, name, LDNS_RR_TYPE_AAAA);
+	bool is_visible = ipv4.source == DNS_FROM_RESOLVER;
+	DNS_ANSWER ipv6 = dns_lookup(client, is_visible ? DNS_LOCAL : view, name, LDNS_RR_TYPE_AAAA);
 	struct dns_addresses found = dns_addresses_of(ipv4.records);
 
 	add_addresses(&found, ipv6.records, LDNS_RR_TYPE_AAAA);
@@ -129,6 +133,15 @@ bool dns_has_private_address(const struct settings *settings, const struct dns_a
 
 /* --- Mail records --- */
 
+bool dns_lookup_canonical_name(
+        struct dns_client *client, enum dns_view view, const char *host, char out[DNS_NAME_SIZE])
+{
+	DNS_ANSWER answer = dns_lookup(client, view, host, LDNS_RR_TYPE_A);
+
+	dns_canonical_name(&answer, host, out);
+	return answer.source != DNS_NO_ANSWER;
+}
+
 static int compare_records(const void *a, const void *b)
 {
 	const struct mx_record *one = a, *other = b;
@@ -142,13 +155,7 @@ bool dns_read_mx(const struct dns_answer *answer, const char *domain, struct mx_
 {
 	char owner[DNS_NAME_SIZE];
 
-	snprintf(owner, sizeof owner, "%s", domain);
-	for (unsigned i = 0; i < ALIASES_MAX; i++) {
-		const ldns_rr *alias = dns_find_record(answer->records, owner, LDNS_RR_TYPE_CNAME);
-
-		if (alias == NULL || !dns_name_text(ldns_rr_rdf(alias, 0), owner))
-			break;
-	}
+	dns_canonical_name(answer, domain, owner);
 	rrset->count = 0;
 	DNS_FOR_EACH(record, answer->records, owner, LDNS_RR_TYPE_MX) {
 		if (rrset->count == MX_RECORDS_MAX ||

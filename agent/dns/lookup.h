@@ -4,6 +4,7 @@
  *
  * The local resolver may not see what the Internet does. dnsmasq denies the names in a local domain or on a
  * blocklist without setting AA, so an empty answer is as suspect as local data or a private address.
+ * After a resolver has timed out, DNS_PUBLIC asks the name servers first.
  *
  * Follows CNAME records. Blocking.
  */
@@ -42,6 +43,11 @@ bool dns_is_denied(const struct dns_answer *answer, ldns_rr_type type);
 struct dns_addresses dns_addresses_of(const ldns_rr_list *records);
 struct dns_addresses dns_lookup_addresses(struct dns_client *client, enum dns_view view, const char *name);
 bool dns_has_private_address(const struct settings *settings, const struct dns_answer *answer);
+
+/* Sets `out` to the name that `host` is an alias for, or else to `host`. Returns false if the lookup fails.
+ */
+bool dns_lookup_canonical_name(
+        struct dns_client *client, enum dns_view view, const char *host, char out[DNS_NAME_SIZE]);
 
 /*
  * Reads the MX records for `domain`. Returns false if the query failed, a record is malformed or there are

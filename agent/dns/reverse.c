@@ -20,7 +20,7 @@ bool dns_find_reverse_name(struct dns_client client, const struct address *addre
 
 	if (record != NULL && dns_name_text(ldns_rr_rdf(record, 0), owner)) {
 		dns_answer_fini(&answer);
-		answer = dns_lookup(&client, DNS_LOCAL, owner, LDNS_RR_TYPE_PTR);
+		answer = dns_lookup(&client, DNS_PUBLIC, owner, LDNS_RR_TYPE_PTR);
 	}
 	record = dns_find_record(answer.records, NULL, LDNS_RR_TYPE_PTR);
 	if (record == NULL || !dns_name_text(ldns_rr_rdf(record, 0), name->text))

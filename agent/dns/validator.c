@@ -60,7 +60,7 @@ static void add_stub_zone(struct dns_validator *validator, struct dns_zone *zone
  * Ignores the results of the calls that configure libunbound: they only store strings, and a bad value makes
  * the first lookup fail.
  */
-void dns_validator_init(struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached)
+static void configure(struct dns_validator *validator, struct dns_client *client, bool may_forward)
 {
 	*validator = (struct dns_validator){.client = client, .unbound = ub_ctx_create()};
 	MEMORY(validator->unbound != NULL);
@@ -70,13 +70,19 @@ void dns_validator_init(struct dns_validator *validator, struct dns_client *clie
 	ub_ctx_add_ta_file(validator->unbound, DNS_ROOT_KEY_PATH);
 	ub_ctx_set_option(validator->unbound, "trust-anchor-signaling:", "no");
 	ub_ctx_set_option(validator->unbound, "root-hints:", DNS_ROOT_HINTS_PATH);
-	if (resolvers_pass_signatures(client)) {
+	validator->has_forwarders = may_forward && resolvers_pass_signatures(client);
+	if (validator->has_forwarders) {
 		for (unsigned i = 0; i < client->resolver_count; i++)
 			add_forwarder(validator, &client->resolvers[i]);
 	} else {
 		/* libunbound will follow referrals itself, so stop hostile ones from pointing to loopback. */
 		ub_ctx_set_option(validator->unbound, "do-not-query-localhost:", "yes");
 	}
+}
+
+void dns_validator_init(struct dns_validator *validator, struct dns_client *client, struct dns_zone *uncached)
+{
+	configure(validator, client, dns_has_prompt_resolver(client) || dns_needs_resolver(client));
 	if (uncached != NULL && !dns_needs_resolver(client))
 		add_stub_zone(validator, uncached);
 }
@@ -139,7 +145,7 @@ static struct dns_answer read_result(struct dns_validator *validator, const stru
 	return answer.packet != NULL ? answer : fail(validator, failure_reason(FAILURE_BAD_RESPONSE));
 }
 
-struct dns_answer dns_validate(struct dns_validator *validator, const char *name, ldns_rr_type type)
+static struct dns_answer validate(struct dns_validator *validator, const char *name, ldns_rr_type type)
 {
 	struct dns_answer answer;
 	struct lookup lookup;
@@ -154,5 +160,19 @@ struct dns_answer dns_validate(struct dns_validator *validator, const char *name
 	else
 		answer = read_result(validator, lookup.result);
 	ub_resolve_free(lookup.result);
+	return answer;
+}
+
+struct dns_answer dns_validate(struct dns_validator *validator, const char *name, ldns_rr_type type)
+{
+	struct dns_answer answer = validate(validator, name, type);
+	struct dns_validator direct;
+
+	if (answer.source != DNS_NO_ANSWER || !validator->has_forwarders)
+		return answer;
+	/* The resolver may have answered for a local domain itself, which looks bogus. */
+	configure(&direct, validator->client, false);
+	answer = validate(&direct, name, type);
+	dns_validator_fini(&direct);
 	return answer;
 }

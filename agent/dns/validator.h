@@ -3,7 +3,8 @@
  * DNSSEC-validated lookups (RFC 4035) using libunbound and the root trust anchor from dns-root-data.
  *
  * The resolver's AD bit is not trusted, because it is unprotected in transit; resolvers serve only as
- * forwarders. If they strip DNSSEC records, as many routers do, the validator iterates from the root.
+ * forwarders. If they strip DNSSEC records, as many routers do, the validator iterates from the root. It
+ * also does so when a forwarded lookup fails, since dnsmasq answers for a local domain without signatures.
  *
  * Lookups block no longer than the dns_client's deadline. A validator belongs to one thread.
  */
@@ -14,6 +15,7 @@
 struct dns_validator {
 	struct dns_client *client; /* borrowed */
 	struct ub_ctx *unbound;
+	bool has_forwarders;
 	struct reason reason; /* why the last lookup failed */
 };
 

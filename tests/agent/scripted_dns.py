@@ -26,7 +26,7 @@ from tests.support import sandbox
 NETWORK, LOCAL, LOCAL6 = "198.51.100.0/24", "203.0.113.1", "2001:db8::1"
 RESOLVER, REGISTRY, ONE, TWO, THREE, ROOT = (f"198.51.100.{number}" for number in range(1, 7))
 CLOSED, PUBLIC = "203.0.113.2", "203.0.113.3"  # local, so connections are refused immediately
-UNROUTED = "203.0.113.9"
+UNROUTED, DNSMASQ = "203.0.113.9", "127.0.0.9"
 HINTS = f"; the root\n. 3600 NS A.ROOT.TEST.\nA.ROOT.TEST. 3600 A {ROOT}\n"
 DAY_S, TTL_S = 86400, 300
 
@@ -79,11 +79,22 @@ class Zone:
         with contextlib.suppress(KeyError):  # a name outside the zone
             response.additional += filter(None, found)
 
+    def _exists(self, name):
+        return any(owner.is_subdomain(name) for owner in self.data)
+
+    def _source_of(self, name):
+        """Returns the owner whose records answer for `name`: itself, or a wildcard (RFC 4592 3.3.1)."""
+        encloser = name
+        while not self._exists(encloser):
+            encloser = encloser.parent()
+        wildcard = dns.name.from_text("*", encloser)
+        return wildcard if encloser != name and self._exists(wildcard) else name
+
     def _deny(self, response, name):
         """Adds a negative answer. Signed zones return NODATA rather than NXDOMAIN (RFC 4470)."""
         self._add(response, response.authority, self.data.get_rrset(self.name, SOA))
         if not self.key:
-            if not any(owner.is_subdomain(name) for owner in self.data):
+            if not self._exists(self._source_of(name)):
                 response.set_rcode(dns.rcode.NXDOMAIN)
         elif response.wants_dnssec:
             types = " ".join(to_text(each.rdtype) for each in self.data.get_node(name) or ())
@@ -105,9 +116,11 @@ class Zone:
                 self._add_glue(response, servers)
                 return
         response.flags |= dns.flags.AA
-        if not (rrset := self.data.get_rrset(name, kind) or self.data.get_rrset(name, CNAME)):
+        source = self._source_of(name)
+        if not (rrset := self.data.get_rrset(source, kind) or self.data.get_rrset(source, CNAME)):
             self._deny(response, name)
             return
+        rrset.name = name
         self._add(response, response.answer, rrset)
         if rrset.rdtype == NS:
             self._add_glue(response, rrset)
@@ -134,7 +147,7 @@ class Internet:
     """
 
     def __init__(self):
-        sandbox.add_addresses(LOCAL, LOCAL6, CLOSED, PUBLIC)
+        sandbox.add_addresses(LOCAL, LOCAL6, CLOSED, PUBLIC, DNSMASQ)
         sandbox.run("ip", "route", "add", "local", NETWORK, "dev", "lo", "src", LOCAL, "table", "7")
         sandbox.run("ip", "rule", "add", "lookup", "7")
         sandbox.tmpfs("/usr/share/dns")

@@ -190,6 +190,14 @@ def test_key_waits_only_for_names_that_may_pin_it(net, rollover):
         assert rollover() == "unchecked"
 
 
+def test_key_waits_for_the_target_of_an_alias(net, rollover):
+    alias = f"@ MX 10 mx\nmx CNAME vps\n_25._tcp.vps TLSA 3 1 1 {PIN}\n"
+    host(net, {ONE: alias})
+    assert rollover() == "domain_lacks"
+    host(net, {ONE: f"{alias}_25._tcp.vps TLSA 3 1 1 {NEXT_PIN}"})
+    assert rollover() == "ready"
+
+
 def test_tools_reject_malformed_requests(job):
     assert job("mx-key-check", pin=PIN) == job("smtp-check", address="a b") == "malformed request\n"
 

@@ -228,7 +228,7 @@ def run(options):
     home.stop()
     relay.stop()
 
-    limits = {"writes": 60, "lines": 2500, "queries": 20_000}
+    limits = {"writes": 60, "lines": 2500, "queries": 11_850}
     yield from figures("Idle home with four relays", home, limits)
     limits = {"writes": 100, "queries": 29_333}
     yield from figures("Idle relay for four homes", relay, limits)
