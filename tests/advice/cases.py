@@ -37,6 +37,7 @@ class Case:
     is_signed: bool = False
     sts_hosts: tuple = ()  # the hosts in its MTA-STS policy
     correction: tuple = ()  # (wrong, right): an SPF term that the operator corrects once a screen names it
+    copies: int = 0  # how many rows copy a wildcard; the operator publishes them at once, as the list asks
     known_harm: str = ""  # one that the advice cannot avoid, and that doc/getting-started.md describes
 
     @property
@@ -59,6 +60,7 @@ def signed(*arguments, **options):
 IN_EVERY_ZONE = 'www A {web}; @ TXT "site-verification=1"'
 SELF = "@ MX 10 mail; mail A {home}"
 SELF_DANE = SELF + "; _25._tcp.mail TLSA {home_tlsa}"
+ALIAS = "@ MX 10 mail; mail CNAME box; box A {home}"
 PROVIDER = "@ MX 1 provider.others.example.; @ MX 10 alt.others.example."
 PROVIDER_DANE = "@ MX 10 provider.dane.example."
 INCLUDE = "include:_spf.others.example"
@@ -67,6 +69,7 @@ MX_SPF = spf("mx -all")
 RELAY_SPF = spf("ip4:{relay} mx ~all")
 RELAY_HOST = "{key} A {relay}"
 RELAY_DANE = RELAY_HOST + "; _25._tcp.{key} TLSA {relay_tlsa}"
+WILDCARD_SITE = "* MX 10 mail; mail A {home}; * A {web}; * AAAA {web6}"
 NINE_LOOKUPS = ' " "'.join(f"include:_spf{number}.others.example" for number in range(9))
 
 # Port 25 is blocked in both directions, so meshd can probe none of these hosts.
@@ -105,6 +108,8 @@ PUBLIC = [
     signed("direct-dane", MOVE, [SELF_DANE, spf("a:mail.{zone} ip6:{home6} -all")]),
     signed("partial-dane", MOVE, [SELF_DANE, "@ MX 20 backup.others.example.", MX_SPF]),
     signed("aliased-tlsa", MOVE, [SELF, "_25._tcp.mail CNAME pin; pin TLSA {home_tlsa}"]),
+    signed("aliased-dane", MOVE, [ALIAS, "_25._tcp.box TLSA {home_tlsa}"]),
+    signed("aliased-no-dane", MOVE, [ALIAS]),
     Case("aliased-host", BACKUP, ["@ MX 65535 mail; mail CNAME box; box A {home}", MX_SPF]),
     Case("address-as-host", MOVE, ["@ MX 10 {home}."]),
     Case("direct-mx-0", MOVE, ["@ MX 0 mail; mail A {home}"]),
@@ -129,7 +134,10 @@ PUBLIC = [
     Case("mistyped", MOVE, [SELF, "@ MX 5 {typo}"]),
     Case("stale-ipv6", MOVE, ["@ MX 5 {key}; {key} AAAA {parked6}", RELAY_HOST]),
     signed("subdomain", MOVE, [PROVIDER_DANE, PROVIDER_SPF, "a.b MX 10 mail; mail A {home}"], "a.b"),
-    Case("wildcard", MOVE, ["* MX 10 mail; mail A {home}"], "home", known_harm="mail now bounces"),
+    Case("wildcard", MOVE, ["* MX 10 mail; mail A {home}"], "home", copies=2),
+    Case("wildcard-site", MOVE, [WILDCARD_SITE, spf("ip4:{home} -all", "*")], "a.b", copies=16),
+    Case("wildcard-address", BACKUP, ["* A {home}"], "home", copies=2),
+    Case("wildcard-unused", MOVE, [WILDCARD_SITE, "home MX 10 mail; *.home MX 10 mail"], "home"),
     Case("alias", BLOCKED, [PROVIDER, PROVIDER_SPF, "home CNAME @"], "home"),
     Case(
         "mta-sts", BLOCKED, [PROVIDER, '_mta-sts TXT "v=STSv1;id=1"'], sts_hosts=("provider.others.example",)

@@ -96,8 +96,11 @@ class Judge:
         return fates or {WAITS}
 
     def _tlsa(self, name, host):
-        is_secure = self._zones.is_signed(name) and self._zones.is_signed(host)
-        return self._zones.resolve(f"_25._tcp.{host}", "TLSA") if is_secure else []
+        """For an alias, the records at its target come first (RFC 7672 2.2.3)."""
+        if not (self._zones.is_signed(name) and self._zones.is_signed(host)):
+            return []
+        bases = (base for base in (self._zones.canonical(host), host) if self._zones.is_signed(base))
+        return next(filter(None, (self._zones.resolve(f"_25._tcp.{base}", "TLSA") for base in bases)), [])
 
     def _has_dane(self, name, routes):
         return bool(routes) and all(route.server.tlsa in self._tlsa(name, route.host) for route in routes)

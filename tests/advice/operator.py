@@ -25,6 +25,8 @@ class Domain:
         names = {
             each.name.replace("*", "any") for each in self.zone.records if values["key"] not in each.name
         }
+        if case.copies:
+            names |= {f"any.{self.name}", self.name.partition(".")[2]} - {case.zone}
         self.judge = Judge(lab.dns, lab.servers, self.name, names, case.sts_hosts)
         self.visits, self.history = 0, [self.zone.text()]
         self.harms, self.unfinished = [], []
@@ -49,12 +51,14 @@ class Domain:
         if self.harms or not rows:
             return False
         self.visits += 1
-        for row in rows:
+        together = max(self.case.copies if self.visits == 1 else 0, 1)
+        for batch in (rows[:together], *([row] for row in rows[together:])):
             try:
-                harms = self.judge.harms_of(lambda: self.zone.enter(*row))
+                harms = self.judge.harms_of(lambda: [self.zone.enter(*row) for row in batch])
             except Rejected as error:
                 harms = [f"the panel rejects a row: {error}"]
-            self.history += [f"visit {self.visits}: {' '.join(row)}", *(f"  HARM: {each}" for each in harms)]
+            self.history += (f"visit {self.visits}: {' '.join(row)}" for row in batch)
+            self.history += (f"  HARM: {each}" for each in harms)
             self.harms += harms
         if self.case.goal is Goal.DONE:
             self.harms.append("correct records were changed")

@@ -92,13 +92,15 @@ class Zones(dict):
         zone = self._zone_of(name)
         return zone is not None and zone.is_signed
 
-    def resolve(self, name, kind):
+    def canonical(self, name):
         zone = self._zone_of(name)
-        if zone is None:
-            return []
-        if alias := zone.answer(name, "CNAME"):
-            return self.resolve(alias[0].rstrip("."), kind)
-        return zone.answer(name, kind)
+        alias = zone.answer(name, "CNAME") if zone else []
+        return self.canonical(alias[0].rstrip(".")) if alias else name
+
+    def resolve(self, name, kind):
+        name = self.canonical(name)
+        zone = self._zone_of(name)
+        return zone.answer(name, kind) if zone else []
 
     def addresses(self, name):
         return self.resolve(name, "A") + self.resolve(name, "AAAA")

@@ -178,3 +178,10 @@ def test_every_tls_connection_limits_its_reads():
     attaches = re.compile(r"\bSSL_set0?_[rw]?(fd|bio)\(")
     users = [path for path in SOURCE.glob("agent/**/*.c") if attaches.search(path.read_text("utf-8"))]
     assert users == [SOURCE / "agent/net/tls.c"]
+
+
+def test_only_the_dns_library_reads_packets():
+    """Jobs get answers that state their source (agent/dns/lookup.h). agent/net/ serves zone transfers."""
+    reads = re.compile(r"\bldns_pkt|\bdns_query_resolver\(")
+    paths = (path for folder in ("jobs", "sts") for path in SOURCE.glob(f"agent/{folder}/**/*.[ch]"))
+    assert [path for path in paths if reads.search(path.read_text("utf-8"))] == []
