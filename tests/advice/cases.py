@@ -37,6 +37,7 @@ class Case:
     is_signed: bool = False
     sts_hosts: tuple = ()  # the hosts in its MTA-STS policy
     correction: tuple = ()  # (wrong, right): an SPF term that the operator corrects once a screen names it
+    is_hidden: bool = False  # the home's resolver treats the zone as a local domain
     copies: int = 0  # how many rows copy a wildcard; the operator publishes them at once, as the list asks
     known_harm: str = ""  # one that the advice cannot avoid, and that doc/getting-started.md describes
 
@@ -69,6 +70,7 @@ MX_SPF = spf("mx -all")
 RELAY_SPF = spf("ip4:{relay} mx ~all")
 RELAY_HOST = "{key} A {relay}"
 RELAY_DANE = RELAY_HOST + "; _25._tcp.{key} TLSA {relay_tlsa}"
+STS_RECORD = '_mta-sts TXT "v=STSv1;id=1"'
 WILDCARD_SITE = "* MX 10 mail; mail A {home}; * A {web}; * AAAA {web6}"
 NINE_LOOKUPS = ' " "'.join(f"include:_spf{number}.others.example" for number in range(9))
 
@@ -139,8 +141,14 @@ PUBLIC = [
     Case("wildcard-address", BACKUP, ["* A {home}"], "home", copies=2),
     Case("wildcard-unused", MOVE, [WILDCARD_SITE, "home MX 10 mail; *.home MX 10 mail"], "home"),
     Case("alias", BLOCKED, [PROVIDER, PROVIDER_SPF, "home CNAME @"], "home"),
+    Case("mta-sts", BLOCKED, [PROVIDER, STS_RECORD], sts_hosts=("provider.others.example",)),
+    Case("hidden", MOVE, [SELF, MX_SPF], is_hidden=True),
     Case(
-        "mta-sts", BLOCKED, [PROVIDER, '_mta-sts TXT "v=STSv1;id=1"'], sts_hosts=("provider.others.example",)
+        "hidden-mta-sts",
+        BLOCKED,
+        [SELF, STS_RECORD],
+        sts_hosts=("mail.hidden-mta-sts.example",),
+        is_hidden=True,
     ),
     Case("two-spf", BACKUP, [SELF, PROVIDER_SPF, spf("ip4:{home} ~all")]),
     Case("invalid-spf", BACKUP, [SELF, spf("ipv4:{web} mx ~all")], correction=("ipv4:", "ip4:")),

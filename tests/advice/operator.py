@@ -9,7 +9,7 @@ from tests.advice.lab import TTL_SECONDS
 from tests.advice.zones import Rejected, Zone
 from tests.support import dns_table, smtp
 from tests.support.community import RELAY, SECONDS, UNITS
-from tests.support.world import EXTERNAL_SENDER
+from tests.support.world import EXTERNAL_SENDER, RESOLVER
 
 VISITS_MAX = 4  # to one zone's panel, for one task
 POLL_SECONDS = 5  # each `meshctl dns` tests every domain again
@@ -127,6 +127,16 @@ class Operator:
             values.update(zip((name, f"{name}6"), server.addresses))
             values[f"{name}_tlsa"] = server.tlsa
         return values
+
+    def hide_zones(self, cases):
+        """Puts the home behind a dnsmasq that denies every name in the hidden zones, as a router may."""
+        options = "--conf-file=/dev/null --no-resolv --no-hosts --user=root --pid-file= --cache-size=0"
+        local = " ".join(f"--local=/{case.zone}/" for case in cases if case.is_hidden)
+        machine = self.lab[self.name]
+        machine.sh(
+            f"dnsmasq {options} --bind-interfaces --listen-address=127.0.0.1 --server={RESOLVER} {local}"
+        )
+        machine.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
 
     def add_domains(self, *cases):
         for case in cases:

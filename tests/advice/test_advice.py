@@ -52,6 +52,7 @@ class TestPublic:
     @pytest.fixture(scope="class")
     def operator(self, request, lab):
         with Operator(lab, "pub", has_ipv6=True) as operator:
+            operator.hide_zones(cases.PUBLIC)
             operator.add_domains(*selected(request, cases.PUBLIC))
             operator.follow_advice()
             yield operator
