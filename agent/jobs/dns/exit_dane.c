@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "agent/jobs/dns/exit_dane.h"
 
-#include "agent/dns/client.h"
+#include "agent/dns/lookup.h"
 #include "agent/jobs/blocking_io.h"
 #include "agent/jobs/job.h"
 
@@ -33,7 +33,7 @@ static enum outcome test_resolver(struct dns_client client, struct dns_resolver 
 	client.deadline_ms = blocking_now_ms() + RESOLVER_TIMEOUT_MS;
 	client.wants_validation = true;
 	for (size_t i = 0; i < ARRAY_COUNT(questions); i++) {
-		DNS_ANSWER answer = dns_query_resolver(&client, questions[i].name, questions[i].type);
+		DNS_ANSWER answer = dns_lookup(&client, DNS_LOCAL, questions[i].name, questions[i].type);
 
 		if (answer.source == DNS_NO_ANSWER)
 			outcome = NO_ANSWER;
