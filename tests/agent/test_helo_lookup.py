@@ -39,12 +39,12 @@ def publish(net, records="", pointer="", pool=""):
 def look_up(build, job):
     """Returns a function that runs the job on a machine with this host name. It returns the HELO name."""
 
-    def run(host="debian", hosts="", result=None):
+    def run(host="debian", hosts="", result=None, friend_domains=()):
         sandbox.write("/etc/hosts", f"127.0.1.1 {hosts or host}\n")
         meshd = shlex.join((str(build.meshd), "--prefix", str(sandbox.SCRATCH), "--net", "test"))
         name = f"import socket; socket.sethostname({host!r})"
         script = f"/usr/bin/python3 -ISc {shlex.quote(name)} && exec {meshd} --job helo-lookup"
-        request = json.dumps({"own_key": KEY})
+        request = json.dumps({"own_key": KEY, "domains": friend_domains})
         output = sandbox.run("unshare", "--uts", "sh", "-c", script, input=request, check=False).stdout
         assert result is None or output.startswith("{") and json.loads(output) == result, output
         return job("helo-name")["helo_name"]
@@ -66,6 +66,21 @@ def test_prefers_host_name(net, look_up, host, hosts):
 def test_falls_back_to_reverse_dns(net, look_up, host):
     publish(net, f"vps A {ADDRESS}\nlan A 10.0.0.1\nfar A {TWO}\na_b A {ADDRESS}", f"PTR {VPS.upper()}.")
     assert look_up(host) == VPS
+
+
+@pytest.mark.parametrize(
+    "host, pointer, friend_domain, expected",
+    [
+        (f"box.{POOL}", VPS, DOMAIN, VPS),
+        (VPS, f"box.{POOL}", DOMAIN, VPS),
+        (MAIL, VPS, DOMAIN, MAIL),
+        (f"box.{POOL}", f"far.{DOMAIN}", DOMAIN, f"box.{POOL}"),
+        (f"box.{POOL}", VPS, DOMAIN[1:], f"box.{POOL}"),
+    ],
+)
+def test_exit_prefers_its_name_in_a_friends_domain(net, look_up, host, pointer, friend_domain, expected):
+    publish(net, f"mail A {ADDRESS}\nvps A {ADDRESS}\nfar A {TWO}", f"PTR {pointer}.", f"box A {ADDRESS}")
+    assert look_up(host, friend_domains=[friend_domain]) == expected
 
 
 def test_reverse_name_may_be_an_alias(net, look_up):

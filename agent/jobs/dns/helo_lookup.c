@@ -24,13 +24,15 @@ enum { LOOKUP_TIMEOUT_MS = 5000 };
 /* How suitable a candidate name is, from worst to best. */
 enum fit {
 	FIT_NONE,
-	FIT_EXISTS,      /* resolves to a public address, which satisfies receivers */
-	FIT_POINTS_HERE, /* resolves to this machine */
+	FIT_EXISTS,           /* resolves to a public address, which satisfies receivers */
+	FIT_POINTS_HERE,      /* resolves to this machine */
+	FIT_IN_FRIEND_DOMAIN, /* and is below one of `friend_domains`, so it can have an SPF record */
 };
 
 struct search {
 	struct dns_client client;
-	struct domain_name stored; /* result of the previous search */
+	const struct domain_list *friend_domains; /* empty unless this is an exit without domains */
+	struct domain_name stored;                /* result of the previous search */
 	struct domain_name best;
 	enum fit best_fit;
 	bool is_stored_unconfirmed; /* the lookup of `stored` was inconclusive */
@@ -80,19 +82,31 @@ static enum fit fit_of(const struct settings *settings, const struct dns_server 
 	return fit;
 }
 
+static bool is_in_friend_domain(const struct search *search, const char *name)
+{
+	for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
+		if (domain_list_contains(search->friend_domains, dot + 1))
+			return true;
+	}
+	return false;
+}
+
 /* Selects `name` if its fit is at least `least` and better than every earlier candidate. */
 static void select_if_better(struct search *search, struct domain_name name, enum fit least)
 {
+	enum fit most = is_in_friend_domain(search, name.text) ? FIT_IN_FRIEND_DOMAIN : FIT_POINTS_HERE;
 	struct dns_client client = client_for_lookup(search);
 	struct dns_server host;
 	enum fit fit;
 
-	if (search->best_fit == FIT_POINTS_HERE || domain_check(name.text, strlen(name.text)) != RESULT_OK)
+	if (search->best_fit >= most || domain_check(name.text, strlen(name.text)) != RESULT_OK)
 		return;
 	host = dns_find_host(&client, name.text);
 	if (host.address_count == 0 && strcmp(name.text, search->stored.text) == 0)
 		search->is_stored_unconfirmed = !dns_has_no_address(client_for_lookup(search), name.text);
 	fit = fit_of(search->client.settings, &host);
+	if (fit == FIT_POINTS_HERE)
+		fit = most;
 	if (fit >= least && fit > search->best_fit) {
 		search->best = name;
 		search->best_fit = fit;
@@ -102,9 +116,10 @@ static void select_if_better(struct search *search, struct domain_name name, enu
 static void consider_reverse_name(struct search *search)
 {
 	const struct address *address = &search->client.settings->public4;
+	enum fit most = search->friend_domains->count > 0 ? FIT_IN_FRIEND_DOMAIN : FIT_POINTS_HERE;
 	struct domain_name name;
 
-	if (search->best_fit == FIT_POINTS_HERE || address->length == 0)
+	if (search->best_fit >= most || address->length == 0)
 		return;
 	if (!dns_find_reverse_name(client_for_lookup(search), address, &name))
 		name = search->stored;
@@ -131,7 +146,7 @@ static void consider_community_names(struct search *search, const uint8_t key[KE
 void job_helo_lookup(
         const struct worker *worker, const struct job_request *request, struct job_result *result)
 {
-	struct search search = {.stored = helo_name_load(worker->paths)};
+	struct search search = {.friend_domains = &request->domains, .stored = helo_name_load(worker->paths)};
 
 	if (!dns_client_start(&search.client, worker->config, 2 * LOOKUP_TIMEOUT_MS, result))
 		return;
