@@ -3,6 +3,7 @@
 
 #include "agent/control/json_fields.h"
 #include "proto/outbound/bounces.h"
+#include "proto/outbound/sent_mail.h"
 
 /* Sets a field to the age of the Unix time `time_s`, unless `time_s` is 0. */
 static void set_age(json_t *object, const char *name, const struct node_view *node, int64_t time_s)
@@ -104,6 +105,30 @@ static void add_recent_mail(json_t *object, const struct node_view *node, const 
 	set(object, "recent_bounces", bounced);
 }
 
+static json_t *signing_object(const struct node_view *node, const struct signing *signing)
+{
+	json_t *object = json_object();
+
+	set_text(object, "state", signing_state_names[signing_state(signing, node->now.wall_ms / 1000)]);
+	set_age(object, "age_s", node, signing->last_s);
+	return object;
+}
+
+static void add_sent_mail(json_t *object, const struct node_view *node, const struct sent_mail *sent)
+{
+	json_t *dkim = json_object(), *domains = json_array();
+
+	set(dkim, "ordinary", signing_object(node, &sent->ordinary));
+	set(dkim, "null_sender", signing_object(node, &sent->null_sender));
+	set(object, "dkim", dkim);
+	for (unsigned i = 0; i < sent->rewritten_count; i++) {
+		if (rewritten_domain_is_current(
+		            &sent->rewritten[i], node->settings, node->now.wall_ms / 1000))
+			append(domains, json_pack("{s:s}", "domain", sent->rewritten[i].domain));
+	}
+	set(object, "rewritten_domains", domains);
+}
+
 static void add_server(json_t *object, const struct node_view *node, const struct smarthost_status *port)
 {
 	json_t *failed = events_object(node, port->failed_logins, port->failed_login_s);
@@ -116,6 +141,7 @@ static void add_server(json_t *object, const struct node_view *node, const struc
 	set_reason(deferred, &port->deferred_reason);
 	set(object, "deferrals", deferred);
 	add_recent_mail(object, node, &port->bounces);
+	add_sent_mail(object, node, &port->sent_mail);
 }
 
 void json_add_outbound(json_t *status, const struct core *core)

@@ -12,6 +12,7 @@
 #include "cli/render/finding_text.h"
 #include "cli/render/relay_lines.h"
 #include "cli/render/render.h"
+#include "cli/render/sent_mail.h"
 #include "cli/render/summary.h"
 #include "cli/render/text.h"
 
@@ -191,6 +192,7 @@ void render_why(FILE *out, const json_t *view)
 	print_other_recipient_domains(out, json_object_get(view, "other_recipient_domains"));
 	print_recipient_list(out, view, friend_list_texts);
 	print_listing_lines(out, view);
+	print_sent_mail(out, view);
 	print_old_mx(out, own);
 }
 

@@ -28,6 +28,26 @@ static const struct field bounces_fields[] = {
 };
 static const struct schema bounces_schema = {SCHEMA(struct bounces, bounces_fields)};
 
+static const struct field signing_fields[] = {
+        FIELD(FIELD_UINT, struct signing, last_s, INT64_MAX),
+        FIELD(FIELD_UINT, struct signing, signed_s, INT64_MAX),
+        FLAG_FIELD(struct signing, is_last_signed),
+};
+static const struct schema signing_schema = {SCHEMA(struct signing, signing_fields)};
+
+static const struct field rewritten_fields[] = {
+        DOMAIN_FIELD(struct rewritten_domain, domain),
+        FIELD(FIELD_UINT, struct rewritten_domain, last_s, INT64_MAX),
+};
+static const struct schema rewritten_schema = {SCHEMA(struct rewritten_domain, rewritten_fields)};
+
+static const struct field sent_mail_fields[] = {
+        RECORD_FIELD(struct sent_mail, ordinary, &signing_schema),
+        RECORD_FIELD(struct sent_mail, null_sender, &signing_schema),
+        ARRAY_FIELD(struct sent_mail, rewritten, rewritten_count, REWRITTEN_DOMAINS_MAX, &rewritten_schema),
+};
+static const struct schema sent_mail_schema = {SCHEMA(struct sent_mail, sent_mail_fields)};
+
 static const struct field smarthost_status_fields[] = {
         FLAG_FIELD(struct smarthost_status, is_open),
         REASON_FIELD(struct smarthost_status, listen_reason),
@@ -44,5 +64,7 @@ static const struct field smarthost_status_fields[] = {
         FIELD(FIELD_RECORD, struct smarthost_status, bounces, 0, .element = &bounces_schema,
                 .is_appended = true),
         FIELD(FIELD_UINT, struct smarthost_status, unanswered_s, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_RECORD, struct smarthost_status, sent_mail, 0, .element = &sent_mail_schema,
+                .is_appended = true),
 };
 const struct schema smarthost_status_schema = {SCHEMA(struct smarthost_status, smarthost_status_fields)};

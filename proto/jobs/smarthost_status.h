@@ -38,6 +38,27 @@ struct bounces {
 	int64_t retried_s; /* when mail was first sent to that domain after the bounce */
 };
 
+/* Whether one kind of mail had a DKIM signature for a local domain. */
+struct signing {
+	int64_t last_s;   /* the latest message */
+	int64_t signed_s; /* the latest signed one */
+	bool is_last_signed;
+};
+
+enum { REWRITTEN_DOMAINS_MAX = 16 };
+
+struct rewritten_domain {
+	char domain[DOMAIN_LENGTH_MAX + 1];
+	int64_t last_s;
+};
+
+/* See outbound/sent_mail.h. */
+struct sent_mail {
+	struct signing ordinary, null_sender;
+	struct rewritten_domain rewritten[REWRITTEN_DOMAINS_MAX];
+	unsigned rewritten_count;
+};
+
 struct smarthost_status {
 	bool is_open;                /* a password is set, so the port is enabled */
 	struct reason listen_reason; /* bind error and address; empty if all listeners are up */
@@ -59,6 +80,7 @@ struct smarthost_status {
 	unsigned exit_count;
 
 	struct bounces bounces;
+	struct sent_mail sent_mail;
 };
 
 extern const struct schema smarthost_status_schema;

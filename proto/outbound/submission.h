@@ -46,6 +46,7 @@ struct submission {
 	enum login_attempt attempt;      /* set by submission_feed(); MAIL without AUTH is a failure */
 	bool has_tls, is_logged_in;
 
+	struct domain_name client_name;     /* from EHLO, unchecked */
 	char original_sender[MAILBOX_SIZE]; /* MAIL FROM before any rewrite to postmaster */
 
 	unsigned strikes; /* counts every line before login, and bad commands after it */

@@ -14,25 +14,47 @@
 
 enum { FIELD_SIZE = 1024, CHARSET_SIZE = 41 };
 
-/* Copies the unfolded value of the first header that begins with `name`, truncating it to fit. */
-static void find_field(struct bytes start, const char *name, char out[FIELD_SIZE])
+/*
+ * Finds the next header in `*rest` that begins with `name`, sets `value` to what follows, still folded, and
+ * advances `*rest` past it. Returns false at the end of the header section.
+ */
+static bool next_field(struct bytes *rest, const char *name, struct bytes *value)
 {
-	const char *at = (const char *)start.data, *end = at + start.length;
-	size_t length = 0;
+	if (rest->length == 0)
+		return false;
+	const char *at = (const char *)rest->data, *end = at + rest->length, *stop;
 
-	out[0] = '\0';
 	while (end - at < (ptrdiff_t)strlen(name) || strncasecmp(at, name, strlen(name)) != 0) {
 		const char *line_end = at < end ? memchr(at, '\n', (size_t)(end - at)) : NULL;
 
 		if (line_end == NULL || line_end == at)
-			return;
+			return false;
 		at = line_end + 1;
 	}
-	for (at += strlen(name); at < end && length < FIELD_SIZE - 1; at++) {
-		if (*at == '\n' && (at + 1 == end || (at[1] != ' ' && at[1] != '\t')))
+	at += strlen(name);
+	for (stop = at; stop < end; stop++) {
+		if (*stop == '\n' && (stop + 1 == end || (stop[1] != ' ' && stop[1] != '\t')))
 			break;
-		if (*at != '\n')
-			out[length++] = (char)(*at == '\t' || *at == '\0' ? ' ' : *at);
+	}
+	*value = bytes_of(at, (size_t)(stop - at));
+	if (stop < end)
+		stop++;
+	*rest = bytes_of(stop, (size_t)(end - stop));
+	return true;
+}
+
+/* Copies the unfolded value of the first header that begins with `name`, truncating it to fit. */
+static void find_field(struct bytes start, const char *name, char out[FIELD_SIZE])
+{
+	struct bytes value = {};
+	size_t length = 0;
+
+	next_field(&start, name, &value);
+	for (size_t i = 0; i < value.length && length < FIELD_SIZE - 1; i++) {
+		uint8_t byte = value.data[i];
+
+		if (byte != '\n')
+			out[length++] = (char)(byte == '\t' || byte == '\0' ? ' ' : byte);
 	}
 	out[length] = '\0';
 }
@@ -190,6 +212,43 @@ struct message_identity identity_extract(struct bytes start)
 		field[length - 1] = '\0';
 	copy_decoded(field + strspn(field, " \""), identity.from_name, sizeof identity.from_name);
 	return identity;
+}
+
+/* Returns the "d=" tag of a DKIM-Signature in lower case, or "". Tags may contain white space (RFC 6376 3.2).
+ */
+static struct domain_name signing_domain(struct bytes tags)
+{
+	while (tags.length > 0) {
+		const struct bytes tag = command_take_word(&tags, ';');
+		char text[sizeof "d=" + DOMAIN_LENGTH_MAX + 1] =
+		        ""; /* a spare byte reveals a name too long */
+		size_t length = 0;
+
+		for (size_t i = 0; i < tag.length && length < sizeof text - 1; i++) {
+			if (tag.data[i] != ' ' && tag.data[i] != '\t' && tag.data[i] != '\n')
+				text[length++] = (char)tag.data[i];
+		}
+		if (strncmp(text, "d=", strlen("d=")) == 0) {
+			text[1] = '@';
+			return mail_address_domain(text);
+		}
+	}
+	return (struct domain_name){""};
+}
+
+struct message_origin origin_extract(struct bytes start)
+{
+	struct message_origin origin = {};
+	char field[FIELD_SIZE], author[HEADER_ADDRESS_SIZE];
+	struct bytes rest = start, value;
+
+	find_field(start, "From:", field);
+	take_address(field, author);
+	origin.author = mail_address_domain(author);
+	while (origin.signer_count < SIGNERS_MAX && next_field(&rest, "DKIM-Signature:", &value))
+		origin.signers[origin.signer_count++] = signing_domain(value);
+	origin.is_forwarded = next_field(&start, LOOP_HEADER_NAME, &value);
+	return origin;
 }
 
 int64_t received_time_extract(struct bytes start)

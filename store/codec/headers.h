@@ -7,7 +7,10 @@
  */
 #pragma once
 
+#include "proto/outbound/sent_mail.h"
 #include "proto/util/bytes.h"
+
+#define LOOP_HEADER_NAME "X-Mesh-Ingress:" /* added by an ingress to every message that it passes on */
 
 enum {
 	HEADER_SCANNED_MAX = 65536, /* bytes at the start of a message; later headers are not found */
@@ -32,6 +35,9 @@ void subject_extract(struct bytes start, char out[SUBJECT_SIZE]);
 
 /* Finds the From and Message-ID headers in `start`. Each field is cut and sanitized like a Subject. */
 struct message_identity identity_extract(struct bytes start);
+
+/* Finds the From, DKIM-Signature and loop headers in `start`. The domains are not safe to display. */
+struct message_origin origin_extract(struct bytes start);
 
 /* Returns the Unix time in the first Received header in `start`, or 0 if it has no valid date. */
 int64_t received_time_extract(struct bytes start);

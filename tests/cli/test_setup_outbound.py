@@ -27,6 +27,9 @@ STUBS = {
     "ip": "cat ip",
     "postconf": '[ "$2" != "$failing_parameter" ] && { cat "postconf.$2" || :; }',
     "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # waits time out immediately
+    "exim4": 'echo "domainlist local_domains = $(cat local_domains)"',
+    "hostname": "echo box.luz.example",
+    "meshd": "cat answer.mx",
     "meshctl": 'echo "$*" >>requests; [ "$3" = explain ] || cat "answer.$4"',
 }
 
@@ -350,6 +353,31 @@ def test_bounces_need_dkim_until_the_exit_greets_with_our_name(setup, greeting, 
     records = [{"purpose": "exit_name", "member": {"name": "ana"}, "state": each} for each in states]
     setup.write(**{"answer.status": {"outbound": {"exits": exits}, "dns_records": records}})
     assert ("need DKIM" in setup.run("ana")) == needs_dkim
+
+
+@pytest.mark.parametrize("server", ["postfix", "yunohost", "exim"])
+def test_names_domains_that_were_not_added_before_the_settings(setup, server):
+    def run(*names):
+        setup.write(domains="".join(f"{name}\r\n" for name in ("# old.example", *names[1:])))
+        items = ["localhost", "box.luz.example", "nas.lan", *names[:1], f"{setup.directory}/domains"]
+        setup.write(**{"postconf.mydestination": ", ".join(items)}, local_domains=":".join(["@", *items]))
+        return setup.run("--server", server)
+
+    assert "domain add" not in run("luz.example")
+    output = run("Club.example", "luz.example", "shop.example")
+    advice, _, settings = output.partition("repeat this setup:")
+    assert "not added: club.example shop.example\n" in advice and "fails DMARC" in advice
+    assert advice.index("  meshctl domain add club.example shop.example\n") < advice.index("  meshctl dns\n")
+    assert setup.password() in settings and "domain add" not in (setup.directory / "requests").read_text()
+    setup.write(**{"answer.mx": {"answers": [{"records": [{"host": "box.luz.example"}]}]}})
+    assert "not added: box.luz.example\n" in run("luz.example")
+
+
+@pytest.mark.parametrize("server", ["mailcow", "postfix"])
+def test_says_so_if_it_cannot_list_the_domains(setup, server):
+    setup.write(**{"postconf.mydestination": "proxy:mysql:/etc/postfix/domains.cf"})
+    output = setup.run("--server", server)
+    assert "cannot list your server's domains" in output and "  meshctl domain add DOMAIN...\n" in output
 
 
 def test_containers_get_a_rule_if_the_firewall_needs_one(setup):

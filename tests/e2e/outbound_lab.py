@@ -2,14 +2,16 @@
 """The servers of test_outbound_comparison.py. DNS is signed, and every sending domain has p=reject.
 
 luz       the home: Postfix or Exim. Signs with DKIM, checks DANE and enforces DMARC
-ana       her relay and exit: her own VPS, or a friend's server with a domain of its own
+ana       a relay and exit: a friend's server with a domain of its own
+vps       a relay and exit: luz's own VPS, with its provider's host name
 external  every receiver: Postfix with OpenDKIM and OpenDMARC. All its mail ends up in one mailbox
 """
 
 from tests.support import dnssec
 from tests.support.acme import create_web_certificate
 from tests.support.community import RELAY_CONFIG, Community
-from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER, add_address
+from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, PUBLIC_NETWORK, RESOLVER
+from tests.support.world import add_address, provider_hostname
 
 DKIM_KEY = "/etc/dkim.pem"  # at luz; all domains publish this key
 SRS_SENDER = "srs0=hash=tt=outside.example=nico@luz.example"
@@ -62,18 +64,31 @@ def _start_postfix(community, luz):
     _add_milters(luz, _OPENDKIM_SIGNER)
     luz.sh("postconf -e non_smtpd_milters=inet:127.0.0.1:8891 internal_mail_filter_classes=bounce")
     luz.sh("newaliases")
-    community.add_mailboxes("luz", "luz.example", system_users=True)
+    community.add_mailboxes("luz", "luz.example", "club.example", system_users=True)
     dnssec.make_postfix_check_dane(luz)
 
 
 def _start_exim(_, luz):
-    luz.install_exim("luz.example")
+    luz.install_exim("luz.example", "club.example")
     luz.write("/etc/exim4/exim4.conf.localmacros", _EXIM_MACROS)
     luz.write("/etc/exim4/dmarc.acl", _EXIM_DMARC)
     luz.write("/etc/resolv.conf", f"nameserver {RESOLVER}\noptions trust-ad\n")
     luz.sh("useradd -m -d /var/home/marta marta; useradd -m -d /var/home/pepe pepe")
     luz.sh("sed -i \"/^dc_local_interfaces=/s/=.*/=''/\" /etc/exim4/update-exim4.conf.conf")
     luz.sh("systemctl start exim4")
+
+
+def override_exim_macro(luz, line):
+    """Redefines a macro with "NAME == VALUE", in place of any earlier such line for DKIM_DOMAIN."""
+    path = "/etc/exim4/exim4.conf.localmacros"
+    kept = [each for each in luz.read(path).splitlines() if not each.startswith("DKIM_DOMAIN ==")]
+    luz.write(path, "\n".join([*kept, line, ""]))
+    luz.sh("update-exim4.conf && systemctl restart exim4")
+
+
+def block_direct_delivery(community):
+    """luz can still probe her relays."""
+    community["luz"].sh(f"iptables -A OUTPUT -d {EXTERNAL},{_OLD_SERVER} -p tcp --dport 25 -j REJECT")
 
 
 def set_greylisting(community, is_on):
@@ -121,10 +136,11 @@ def _publish_policies(community):
     luz, ana = community["luz"], community["ana"]
     luz.sh(f"openssl genrsa -traditional -out {DKIM_KEY} 1024; chmod 644 {DKIM_KEY}")
     key = luz.sh(f"openssl pkey -in {DKIM_KEY} -pubout -outform DER | base64 -w0")
-    for name, address in ("luz", luz.public), ("ana", ana.public), ("outside", EXTERNAL):
+    addresses = {"luz": luz.public, "club": luz.public, "ana": ana.public, "outside": EXTERNAL}
+    for name, address in addresses.items():
         records = (
             f"mail A {address}",
-            "@ MX 10 mail" if name != "luz" else f"vps A {ana.public}",
+            "@ MX 10 mail" if name != "luz" else "",
             f'@ TXT "v=spf1 ip4:{address} -all"',
             'mail TXT "v=spf1 a -all"',
             f'mail._domainkey TXT "v=DKIM1; p={key}"',
@@ -133,37 +149,43 @@ def _publish_policies(community):
         community.zones[f"{name}.example"] = "\n".join(records) + "\n"
 
 
-def create(build, server, is_own_vps):
-    """Returns the Community. luz receives through ana, and still sends directly."""
+def create(build, server):
+    """Returns the Community. luz has added luz.example but not club.example, and still sends directly."""
     community = Community(build, vpn="bridge")
-    ana, luz = community.add_machine("ana", 11, "bridge"), community.add_machine("luz", 21, "bridge")
+    ana, vps = community.add_machine("ana", 11, "bridge"), community.add_machine("vps", 12, "bridge")
+    luz = community.add_machine("luz", 21, "bridge")
     _set_up_receivers(community)
     _publish_policies(community)
     dnssec.sign_world(community)
     luz.write("/etc/aliases", _ALIASES)
     {"postfix": _start_postfix, "exim": _start_exim}[server](community, luz)
-    if is_own_vps:
-        ana.unconfigure_postfix()
-    else:
-        community.add_mailboxes("ana", "ana.example")
+    community.add_mailboxes("ana", "ana.example")
+    vps.unconfigure_postfix()
+    vps.sh(f"hostname {provider_hostname(vps.public)}")
 
-    for machine, public in (ana, ana.public), (luz, "''"):
+    for machine, public in (ana, ana.public), (vps, vps.public), (luz, "''"):
         machine.install(build)
         machine.sh(
             f"meshctl --net {NET} init --yes --name {machine.name} --vpn-address {machine.vpn} "
             f"--public-address {public} --test-networks {PUBLIC_NETWORK}"
         )
     label = community.status("luz")["mx_label"]
-    community.add_records("luz.example", f"@ MX 10 {label}", f"{label} A {ana.public}")
-    community.befriend("ana", "luz")
+    community.add_records(
+        "luz.example", f"@ MX 10 {label}", f"{label} A {ana.public}", f"{label} A {vps.public}"
+    )
+    community.befriend("luz", "ana", "vps")
     luz.sh("meshctl domain add luz.example")
-
-    helo_name = "vps.luz.example" if is_own_vps else "mail.ana.example"
-    ana.sh(f"meshctl config set helo_name {helo_name}")
-    if not is_own_vps:
-        ana.sh("meshctl domain add ana.example")
+    ana.sh("meshctl domain add ana.example")
     community.setup_relay("ana")
-    ana.sh("meshctl setup exit 1000 --yes")
-    community.wait_for_output("ana", f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf", helo_name)
+    for machine in ana, vps:
+        machine.sh("meshctl setup exit 1000 --yes")
+    wait_for_helo_name(community, "ana", "mail.ana.example")
+    wait_for_helo_name(community, "vps", provider_hostname(vps.public))
     community.wait_until_mail_arrives("luz")
     return community
+
+
+def wait_for_helo_name(community, name, helo_name):
+    """Does the work of the timer that updates the relay's configuration."""
+    line = f"meshctl relay-config; cat {RELAY_CONFIG}/main.cf"
+    community.wait_for_output(name, line, f"meshd_helo_name = {helo_name}")

@@ -34,11 +34,12 @@ def run_printed_commands(machine, output):
     machine.run("sh", "-ec", "\n".join(lines))
 
 
-def set_up(community, name):
+def set_up(community, name, *exits):
     """Runs `meshctl setup outbound` and follows its instructions."""
-    output = community[name].sh(SETUP, check=False)
+    command = " ".join([SETUP, *exits])
+    output = community[name].sh(command, check=False)
     if "Nothing was changed" in output:
         publish_spf(community, output)
-    output = community.run(name, SETUP)
+    output = community.run(name, command)
     run_printed_commands(community[name], output)
     return output

@@ -158,6 +158,7 @@ static void check_message(struct bytes spooled)
 	struct message_identity identity = identity_extract(spooled);
 
 	INVARIANT(strchr(identity.from, '\n') == NULL && strchr(identity.from_name, '\n') == NULL);
+	INVARIANT(origin_extract(spooled).signer_count <= SIGNERS_MAX);
 	INVARIANT(received_time_extract(spooled) >= 0);
 	INVARIANT(dsn_queue_id(dsn_find_report(spooled)).length <= spooled.length);
 	for (struct bytes report = dsn_find_report(spooled); dsn_next_failure(&report, &failure);)

@@ -246,6 +246,14 @@ class World:
         address = re.search(r"^mail A .*$", self.zones[domain], re.M)[0]
         self.set_zone(domain, "".join(f"@ MX {record}\n" for record in records) + address)
 
+    def set_ptr_at_provider(self, address, name):
+        """Changes the PTR record for a member's public IPv4 address on the name server."""
+        path = "/etc/nsd/arpa.zone"
+        record = f"{ipaddress.ip_address(address).reverse_pointer}. PTR "
+        zone = self.registrar.read(path).replace(f"{record}{provider_hostname(address)}.", f"{record}{name}.")
+        self.registrar.write(path, zone)
+        self.registrar.sh("systemctl restart nsd unbound")
+
     def set_reverse_names(self, names):
         """Overrides PTR records with {address: host name}, in the resolver only."""
         records = "".join(f'    local-data-ptr: "{address} {name}"\n' for address, name in names.items())

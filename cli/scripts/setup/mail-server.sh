@@ -158,7 +158,7 @@ is_proxy_allowed() {
 # and tables where possible.
 postfix_domains() (
 	set -f
-	[ "$server" = Postfix ] && ! in_image || exit 0
+	has_word 'Postfix YunoHost' "$server" && ! in_image || exit 0
 	for item in $(postconf -hx "$@" 2>/dev/null | tr , ' '); do
 		case $item in
 		/*) sed 's/#.*//' "$item" ;;
@@ -166,9 +166,31 @@ postfix_domains() (
 		*:*) postmap -s "${item#proxy:}" | cut -f 1 ;;
 		*) echo "$item" ;;
 		esac 2>/dev/null
-	done | tr -s ", $tab" '\n' | tr '[:upper:]' '[:lower:]' | grep -Ex '[a-z0-9-]+([.][a-z0-9-]+)+' |
-		grep -v '^localhost[.]' | sort -u
+	done | domain_names
 )
+
+exim_local_domains() {
+	"$(command -v exim4 || echo exim)" -bP +local_domains 2>/dev/null | sed 's/^[^=]*=//; s/; */;/g'
+}
+
+# exim_domains: prints the domains in Exim's local_domains, expanding files and directories.
+exim_domains() (
+	set -f
+	[ "$server" = Exim ] && ! in_image || exit 0
+	for item in $(exim_local_domains | tr : ' '); do
+		case $item in
+		dsearch*';'/*) ls -- "${item#*;}" ;;
+		/* | *lsearch*';'/*) sed 's/[#:].*//' "${item#*;}" | awk '{ print $1 }' ;;
+		*) echo "$item" ;;
+		esac 2>/dev/null
+	done | domain_names
+)
+
+# domain_names <TEXT: prints each word that is a domain once, in lower case.
+domain_names() {
+	tr -s ", \r$tab" '\n' | tr '[:upper:]' '[:lower:]' | grep -Ex '[a-z0-9][a-z0-9-]*([.][a-z0-9-]+)+' |
+		grep -v '^localhost[.]' | sort -u
+}
 
 # unclaimed: filters out the input lines that are in $domains.
 unclaimed() {
@@ -199,12 +221,30 @@ public_names() {
 	grep -Ev '[.](local|localdomain|localhost|lan|home|internal|invalid|onion|arpa|fritz[.]box)$' || :
 }
 
+is_host_name() {
+	{ postconf -hx myhostname; hostname -f; } 2>/dev/null | grep -qiFx -e "$1"
+}
+
 # is_only_host_name NAME: succeeds for this machine's own name, unless it has an MX record or virtual
 # mailboxes. Installers add that name to mydestination whether or not it receives mail.
 is_only_host_name() {
-	{ postconf -hx myhostname; hostname -f; } 2>/dev/null | grep -qiFx -e "$1" &&
-		! postfix_domains virtual_mailbox_domains | grep -qFx -e "$1" &&
+	is_host_name "$1" && ! postfix_domains virtual_mailbox_domains | grep -qFx -e "$1" &&
 		[ "$(mx_of "$1" 2>/dev/null | jq '.status == "ok" and .records == []')" = true ]
+}
+
+has_mx() {
+	[ "$(mx_of "$1" 2>/dev/null | jq '.records | length > 0')" = true ]
+}
+
+# missing_domains: prints the public domains that $server hosts and that have not been added, as far as its
+# configuration can be listed. The machine's own name counts only if it has an MX record.
+missing_domains() {
+	for candidate in $({
+		postfix_domains mydestination virtual_mailbox_domains virtual_alias_domains
+		exim_domains
+	} | public_names | unclaimed); do
+		if ! is_host_name "$candidate" || has_mx "$candidate"; then echo "$candidate"; fi
+	done
 }
 
 # suggest_domains: sets $suggested to the claimed domains, and the other public ones that Postfix accepts.

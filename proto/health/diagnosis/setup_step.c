@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/health/diagnosis/setup_step.h"
 
+#include "proto/outbound/sent_mail.h"
+
 #include "proto/util/alloc.h"
 
 const char *const setup_step_names[SETUP_STEPS] = {
@@ -62,6 +64,32 @@ bool setup_lacks_outbound(const struct settings *settings, const struct health_i
 
 		if (settings->friends[i].is_allowed && friend != NULL && friend->card.offers_outbound &&
 		        friend->card.domains.length == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the exit greets with a name in our domain, or will once that name has its records. */
+static bool can_greet_as_us(
+        const struct context *ctx, const struct exit_target *exit, const struct exit_report *report)
+{
+	const struct spf_result *found = task_get(ctx, JOB_EXIT_HOST, bytes_of(exit->key, KEY_SIZE))->value;
+
+	return report->bounce_helo == BOUNCE_HELO_NAME ||
+	       (exit->host.text[0] != '\0' && (found == NULL || found->host != EXIT_HOST_TAKEN));
+}
+
+bool setup_lacks_dkim(const struct context *ctx, const struct health_inputs *inputs)
+{
+	if (!sent_mail_has_unsigned_bounces(
+	            &inputs->ingress->status.smarthost.sent_mail, ctx->now.wall_ms / 1000))
+		return false;
+	for (unsigned i = 0; i < inputs->exits->count; i++) {
+		const struct exit_target *exit = &inputs->exits->targets[i];
+		const struct exit_report *report = relay_status_exit(inputs->relay_status, exit->key);
+
+		if (exit->is_chosen && report != NULL && report->carries_bounces &&
+		        !can_greet_as_us(ctx, exit, report))
 			return true;
 	}
 	return false;

@@ -36,6 +36,9 @@ bool setup_expects(const struct members *members, const struct mx_status *mx, co
  */
 bool setup_lacks_outbound(const struct settings *settings, const struct health_inputs *inputs);
 
+/* Returns true if our bounces and auto-replies are unsigned, and can never pass SPF at one of our exits. */
+bool setup_lacks_dkim(const struct context *ctx, const struct health_inputs *inputs);
+
 /*
  * Returns true if all name servers of a local domain run on this machine, so that senders cannot find our
  * relays while it is down.

@@ -139,7 +139,36 @@ static void reads_the_time_of_the_first_received_header(void **state)
 	assert_int_equal(received_at("Fri, 15 Jan 1927 08:00:00 +0000"), 0);
 }
 
-UNIT_MAIN(T(finds_the_address_and_name_in_from), T(bounds_the_message_id),
-        T(reads_the_time_of_the_first_received_header), T(extracts_and_unfolds_first_subject),
-        T(decodes_words_in_utf_8_and_latin_1), T(leaves_malformed_encoded_word_unchanged),
-        T(replaces_terminal_and_bidi_control_characters), T(truncates_long_subject_at_character_boundary))
+static void finds_the_domain_of_each_signature(void **state)
+{
+	char message[4096];
+
+	(void)state;
+	snprintf(message, sizeof message,
+	        "DKIM-Signature: v=1; bd=no; b=%02000d;\n\td =\n LUZ.test ; s=a\n"
+	        "dkim-signature:d=two.test\n"
+	        "DKIM-Signature: i=@no.test; h=d=no.test\n"
+	        "DKIM-Signature: d=%0300d.luz.test\n"
+	        "X-Google-DKIM-Signature: d=no.test\n"
+	        "From: \"a@no.test\" <b@Luz.test>\n"
+	        "\nDKIM-Signature: d=body.test\nX-Mesh-Ingress: 1\n",
+	        0, 0);
+	const struct message_origin origin = origin_extract(text_bytes(message));
+
+	assert_string_equal(origin.author.text, "luz.test");
+	assert_int_equal(origin.signer_count, 4);
+	assert_string_equal(origin.signers[0].text, "luz.test");
+	assert_string_equal(origin.signers[1].text, "two.test");
+	assert_string_equal(origin.signers[2].text, "");
+	assert_string_equal(origin.signers[3].text, "");
+	assert_false(origin.is_forwarded);
+	assert_true(origin_extract(text_bytes("Received: x\nX-Mesh-Ingress: 1\n\n")).is_forwarded);
+	assert_int_equal(
+	        origin_extract(text_bytes("DKIM-Signature: d=a.test\n\nDKIM-Signature:")).signer_count, 1);
+}
+
+UNIT_MAIN(T(finds_the_domain_of_each_signature), T(finds_the_address_and_name_in_from),
+        T(bounds_the_message_id), T(reads_the_time_of_the_first_received_header),
+        T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
+        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
+        T(truncates_long_subject_at_character_boundary))
