@@ -16,15 +16,15 @@ import pytest
 from tests.e2e import outbound_setup
 from tests.package.system import System, add_unpacked, clear_host_config
 from tests.support import dnssec, sandbox
-from tests.support.community import RELAY_CONFIG, SECONDS, Community
+from tests.support.community import INGRESS, RELAY_CONFIG, SECONDS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import NET, POOL, RESOLVER, add_address, attach
 from tests.systemd.sts_receivers import SIGNED, UNSIGNED, Receivers
 
-pytestmark = [pytest.mark.sandbox(seconds=300), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
 LUZ, MARTA = "luz.example", "marta@luz.example"
-PROVIDER = "203.0.113.96"
+PROVIDER = "203.0.113.53"
 RESOLV_CONF, STOCK = "/etc/resolv.conf", f"search hoster.example\nnameserver\t{PROVIDER}\n"
 STUB, UPLINK = "/run/systemd/resolve/stub-resolv.conf", "/run/systemd/resolve/resolv.conf"
 UNBOUND_FILE = "/etc/unbound/unbound.conf.d/meshd.conf"
@@ -247,7 +247,14 @@ def test_undo_waits_for_queued_mail_and_preserves_later_edits(lab):
     assert vps.read(RESOLV_CONF) == before and lab.is_unbound_in_use()
     assert "outbound_limit" not in vps.read(f"/etc/meshd/{NET}/meshd.conf")
 
-    assert "Restored this machine's resolver" in lab.undo_exit()
+    lab.empty_queue()
+    lab["luz"].sh(f"systemctl stop {INGRESS}")
+    inbound = lab.mail.send(MARTA)
+    wait_until("inbound mail is queued", lambda: MARTA in lab.queue("vps"), SECONDS)
+    wait_until("it is no obstacle", lambda: "Restored" in vps.sh("meshctl undo exit"), interval=1)
+    lab["luz"].sh(f"systemctl start {INGRESS}")
+    vps.sh(f"postqueue -c {RELAY_CONFIG} -f")
+    lab.mail.wait(inbound)
     assert vps.read(RESOLV_CONF) == f"{STOCK}nameserver {PROVIDER}\noptions timeout:3\n"
     assert not lab.is_unbound_in_use()
     assert vps.sh(f"ls {UNBOUND_FILE} {DHCLIENT_HOOKS}/meshd 2>/dev/null", check=False) == ""
@@ -300,6 +307,22 @@ def test_leaves_another_programs_file_alone(lab):
     lab.vps.write(RESOLV_CONF, managed)
     assert "Another program manages" in lab.set_up_exit()
     assert lab.vps.read(RESOLV_CONF) == managed and not lab.is_unbound_in_use()
+    lab.undo_exit()
+
+
+def test_installs_unbound_and_survives_a_failure_of_apt(lab):
+    """The second apt-get starts the service, as the package does."""
+    vps, apt_get = lab.vps, "/usr/local/bin/apt-get"
+    vps.sh("mv /usr/sbin/unbound /root")
+    vps.write(apt_get, "#!/bin/sh\necho 'E: Unable to locate package'; exit 100\n", 0o755)
+    output = lab.set_up_exit()
+    assert "Unable to locate package" in output and "DANE is off" in output
+    assert vps.read(RESOLV_CONF) == STOCK and not lab.is_unbound_in_use()
+
+    install = "mv /root/unbound /usr/sbin && systemctl enable --now unbound"
+    vps.write(apt_get, f'#!/bin/sh\ncase $* in *"install unbound") {install} ;; esac\n', 0o755)
+    lab.set_up_exit_at_a_terminal("y", "DANE is on")
+    vps.sh(f"rm {apt_get}")
     lab.undo_exit()
 
 

@@ -154,11 +154,12 @@ configure_unbound() {
 try_resolver_method() (
 	part=resolver
 	mark_stale resolver || exit
-	trap 'trap "" HUP INT TERM PIPE; revert_resolver' EXIT
+	trap 'trap "" HUP INT TERM PIPE; revert_resolver; mark_current resolver' EXIT
 	trap 'exit 1' HUP INT TERM PIPE
 	revert_resolver # an earlier change that is unfinished or no longer works
 	"configure_$method" && is_validating || exit
 	trap - EXIT
+	mark_current resolver
 	reload_resolver_clients
 )
 
@@ -210,7 +211,6 @@ change_resolver() {
 			DNSSEC. To try again, run this in a terminal:
 			  meshctl setup exit"
 	fi
-	mark_current resolver
 }
 
 # plan_new_resolver: the part of the plan for a machine where `init` has yet to run.

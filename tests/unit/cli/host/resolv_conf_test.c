@@ -15,8 +15,8 @@ static struct resolv_conf inspect_file(const char *text, mode_t mode)
 	int fd = mkstemp(path);
 
 	assert_true(file_write_all(fd, text_bytes(text)));
-	assert_int_equal(fchmod(fd, mode), 0);
-	close(fd);
+	assert_int_equal(chmod(path, mode), 0);
+	close_if_open(fd);
 	struct resolv_conf conf = resolv_conf_inspect(path);
 
 	unlink(path);
