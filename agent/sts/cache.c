@@ -67,7 +67,7 @@ static bool is_worth_less(const struct stat *one, const struct stat *other)
 }
 
 /* Returns true if it deleted a file, which is never `kept`. */
-static bool evict_one(DIR *files, const char *kept)
+static bool evict_one(int directory, DIR *files, const char *kept)
 {
 	char victim[NAME_MAX + 1] = "";
 	struct stat status, victim_status = {};
@@ -76,7 +76,7 @@ static bool evict_one(DIR *files, const char *kept)
 
 	rewinddir(files);
 	for (const struct dirent *file; (file = readdir(files)) != nullptr;) {
-		if (file->d_name[0] == '.' || fstatat(dirfd(files), file->d_name, &status, 0) != 0)
+		if (file->d_name[0] == '.' || fstatat(directory, file->d_name, &status, 0) != 0)
 			continue;
 		count++;
 		blocks += status.st_blocks;
@@ -86,7 +86,7 @@ static bool evict_one(DIR *files, const char *kept)
 			snprintf(victim, sizeof victim, "%s", file->d_name);
 		}
 	}
-	return (count > DOMAINS_MAX || blocks > BLOCKS_MAX) && unlinkat(dirfd(files), victim, 0) == 0;
+	return (count > DOMAINS_MAX || blocks > BLOCKS_MAX) && unlinkat(directory, victim, 0) == 0;
 }
 
 /* The temporary name is no domain's, as it has no dot. If a crash leaves the file behind, it is evicted. */
@@ -115,7 +115,7 @@ void sts_cache_put(int directory, const char *domain, const struct sts_entry *en
 		close_if_open(listing);
 		return;
 	}
-	while (evict_one(files, domain))
+	while (evict_one(directory, files, domain))
 		continue;
 	closedir(files);
 }
