@@ -279,6 +279,17 @@ def test_a_dead_address_of_the_policy_host_costs_no_policy(lab):
     pytest.fail("the dead address was never tried")
 
 
+def test_silent_resolvers_cost_no_policy_and_hold_no_mail(lab):
+    """SPEC 8.15. The options shorten only Postfix's own waiting."""
+    working = lab.vps.read("/etc/resolv.conf")
+    silent = "".join(f"nameserver {address}\n" for address in MUTE)
+    lab.vps.write("/etc/resolv.conf", f"{silent}{working}options timeout:1\n")
+    try:
+        assert lab.attempt_all(lab.pair("resolvers")) == [NO_TLS, ENCRYPTED]
+    finally:
+        lab.vps.write("/etc/resolv.conf", working)
+
+
 def test_endless_trailers_end_at_the_memory_limit(lab):
     """The figure includes what the sockets had buffered."""
     assert 0 < lab.domains["endless_trailers"].trailer_bytes < 32 << 20
