@@ -14,7 +14,8 @@ def publish_spf(community, text):
     """Publishes each SPF record in the text, replacing the domain's existing one."""
     for record in spf_records(text):
         domain = record.partition(". TXT")[0]
-        others = [line for line in community.zones[domain].splitlines() if "v=spf1" not in line]
+        old_record = re.compile(rf"(@|{re.escape(domain)}\.)\s.*v=spf1")
+        others = [line for line in community.zones[domain].splitlines() if not old_record.match(line)]
         community.set_zone(domain, "\n".join([*others, record]))
     community.registrar.sh("systemctl restart unbound")  # instead of waiting for the TTL
 

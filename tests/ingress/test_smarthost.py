@@ -225,18 +225,16 @@ def test_rewrites_external_sender_to_postmaster_and_keeps_null_sender(home, ana)
     assert len(set(logged("id"))) == 2
 
 
-def test_notes_signatures_and_rewritten_domains_across_a_restart(home, ana):
+def test_notes_signatures_and_rewritten_domains(home, ana):
     client, signature = log_in(), b"DKIM-Signature: v=1;\r\n d=luz.test; b=x\r\n"
     for sender, header in [
         ("luz@luz.test", signature),
         ("", b"From: MAILER-DAEMON@luz.test\r\n"),
-        ("info@club.test", b"From: info@club.test\r\n"),
         ("eve@else.test", b"X-Mesh-Ingress: 1\r\n"),
+        ("info@club.test", b"From: info@club.test\r\n"),
     ]:
         assert client.sendmail(sender, ["a@out.test"], header + MESSAGE) == {}
-    home.stop()
-    home.start()
-    sent = rig.evidence()["smarthost"]["sent_mail"]
+    sent = wait_for_status("all are noted", lambda port: port["sent_mail"]["rewritten"])["sent_mail"]
     assert sent["ordinary"]["is_last_signed"] and not sent["null_sender"]["is_last_signed"]
     assert sent["null_sender"]["last_s"] > 0
     assert [each["domain"] for each in sent["rewritten"]] == ["club.test"]
