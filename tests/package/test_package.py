@@ -200,7 +200,10 @@ def test_the_mta_works_after_a_purge(debian):
     assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y remove meshd")
     assert postfix_settings(debian) == settings
     assert "lookup 109" not in debian.sh("ip rule")
+    released = "/var/lib/meshd-ingress/old/quarantine/released-envelopes/1"
+    debian.sh(f"install -D /dev/null {released}")
     assert "sh /etc/meshd/undo.sh" in debian.sh("apt-get -y purge meshd")
+    debian.sh(f"rm {released}")  # fails if the purge has deleted it
     assert debian.sh("find /run/log /var/log -path '*.meshd-relay/*'") == ""
     debian.sh("systemctl restart postfix; echo hola | sendmail root@localhost")
     read_mail = "cat /var/mail/root /var/mail/nobody /root/Maildir/new/*"
