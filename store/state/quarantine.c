@@ -207,7 +207,7 @@ bool quarantine_commit(
 	        sync_directory(path_in(paths, "new", "").text))
 		return true;
 	error = errno;
-	quarantine_delete(paths, AREA_HELD, id);
+	(void)quarantine_delete(paths, AREA_HELD, id); /* the caller reports the first error */
 	errno = error;
 	return false;
 }

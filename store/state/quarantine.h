@@ -79,10 +79,10 @@ void quarantine_new_id(int64_t time_s, char id[QUARANTINE_ID_SIZE]);
 bool quarantine_id_is_valid(const char *text);
 
 /* Creates the directories and deletes stale files in tmp/. */
-bool quarantine_prepare(const struct paths *paths);
+[[nodiscard]] bool quarantine_prepare(const struct paths *paths);
 
 /* Creates tmp/ID. Returns a read-write descriptor, or -1. */
-int quarantine_open_spool(const struct paths *paths, const char *id);
+[[nodiscard]] int quarantine_open_spool(const struct paths *paths, const char *id);
 
 /* Deletes tmp/ID, if it is still there. */
 void quarantine_discard_spool(const struct paths *paths, const char *id);
@@ -91,7 +91,7 @@ void quarantine_discard_spool(const struct paths *paths, const char *id);
  * Links the spooled message into the quarantine under the ID in `envelope`, which must not be empty. On
  * success, both message and envelope are synced to disk.
  */
-bool quarantine_commit(
+[[nodiscard]] bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
 /*
@@ -131,13 +131,14 @@ typedef void quarantine_visit_fn(void *context, struct quarantine_envelope envel
         const struct paths *paths, enum quarantine_area area, quarantine_visit_fn *visit, void *context);
 
 /* Returns a descriptor to read the message, or -1. */
-int quarantine_open_message(const struct paths *paths, enum quarantine_area area, const char *id);
+[[nodiscard]] int quarantine_open_message(
+        const struct paths *paths, enum quarantine_area area, const char *id);
 
 /* Reads the Subject of a message in AREA_HELD; "" if it has none, or cannot be read. */
 void quarantine_read_subject(const struct paths *paths, const char *id, char out[SUBJECT_SIZE]);
 
 /* Deletes the message and its envelope. Missing files are ignored. */
-bool quarantine_delete(const struct paths *paths, enum quarantine_area area, const char *id);
+[[nodiscard]] bool quarantine_delete(const struct paths *paths, enum quarantine_area area, const char *id);
 
 /* Returns the size and free space of the quarantine's file system, or zeroes if they are unknown. */
 struct disk_space quarantine_disk_space(const struct paths *paths);

@@ -98,7 +98,7 @@ static void status_and_summary_track_quarantine(void **state)
 	assert_string_equal(summary.entries[0].recipient, "luz@luz.test");
 	assert_string_equal(summary.entries[0].subject, "año");
 
-	quarantine_delete(&ingress.paths, AREA_HELD, newest.id);
+	assert_true(quarantine_delete(&ingress.paths, AREA_HELD, newest.id));
 	ingress.quarantine_stamp++; /* the file system timestamp may not have changed */
 	records_maintain(&ingress);
 	assert_true(status->quarantine_count == 10 && status->quarantine_newest_s == now_s - 2);
