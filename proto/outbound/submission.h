@@ -44,6 +44,7 @@ struct submission {
 	struct smtp_server smtp;
 	enum submission_request request; /* pending request; blocks further input */
 	enum login_attempt attempt;      /* set by submission_feed(); MAIL without AUTH is a failure */
+	bool has_deferred_recipient;     /* set by submission_feed(): `smtp.output` defers a RCPT */
 	bool has_tls, is_logged_in;
 
 	struct domain_name client_name;     /* from EHLO, unchecked */

@@ -7,7 +7,7 @@
 
 #include "proto/util/reason.h"
 
-enum { DSN_SCANNED_MAX = 128 * 1024 }; /* bytes; covers the report for 100 recipients */
+enum { DSN_SCANNED_MAX = 1280 * 1024 }; /* bytes; covers the report for OUTBOUND_RECIPIENTS_MAX */
 
 /* The strings are printable ASCII, truncated to fit. */
 struct dsn_failure {

@@ -20,6 +20,8 @@ enum {
 	HELO_SIZE = 256,
 	QUEUE_IDENT_SIZE = 64,
 	RECIPIENTS_MAX = 100, /* per transaction (RFC 5321 4.5.3.1.8) */
+	/* Postfix's default, as in submission.cf. OpenSMTPD gives up on a message after 25 deferrals. */
+	OUTBOUND_RECIPIENTS_MAX = 1000,
 };
 
 /* Where the relay got the message from. */

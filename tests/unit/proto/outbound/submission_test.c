@@ -199,7 +199,7 @@ static void transaction_follows_exit_replies(void **state)
 	feed("RCPT TO:<a@out.test>\r\n");
 	assert_string_equal(answer(451), "451 4.0.0 Exit ana: said so\r\n");
 	assert_reply("DATA\r\n", "451");
-	for (unsigned i = 0; i < RECIPIENTS_MAX; i++) {
+	for (unsigned i = 0; i < OUTBOUND_RECIPIENTS_MAX; i++) {
 		feed("RCPT TO:<a@out.test>\r\n");
 		answer(250);
 	}
