@@ -35,6 +35,8 @@ static json_t *report_object(const struct node_view *node, const struct exit_rep
 	set_text(object, "bounce_helo", bounce_helo_keywords[report->bounce_helo]);
 	set_count(object, "limit", report->limit);
 	set_count(object, "used", report->used);
+	set_count(object, "forward_limit", exit_provoked_limit(report->limit));
+	set_count(object, "forward_used", report->provoked);
 	set_reason(stuck, &report->stuck_reason);
 	set(object, "stuck", stuck);
 	return object;
@@ -144,6 +146,29 @@ static void add_server(json_t *object, const struct node_view *node, const struc
 	add_sent_mail(object, node, &port->sent_mail);
 }
 
+/* Adds a field for mail that is deferred in the mail server's queue, unless `mail` is NULL. */
+static void add_waiting_mail(
+        json_t *object, const char *name, const struct node_view *node, const struct queue_stats *mail)
+{
+	if (mail == NULL)
+		return;
+	json_t *waiting = events_object(node, mail->count, mail->oldest_s);
+
+	set_count(waiting, "size_kib", mail->kib);
+	set_reason(waiting, &mail->reason);
+	set(object, name, waiting);
+}
+
+static void add_automatic_deferral(
+        json_t *object, const struct node_view *node, const struct smarthost_status *port)
+{
+	json_t *deferral = json_object();
+
+	set_age(deferral, "age_s", node, port->automatic_deferred_s);
+	set_reason(deferral, &port->automatic_deferred_reason);
+	set(object, "automatic_deferral", deferral);
+}
+
 void json_add_outbound(json_t *status, const struct core *core)
 {
 	const struct outbound_view view = core_view_outbound(core);
@@ -161,7 +186,11 @@ void json_add_outbound(json_t *status, const struct core *core)
 		append(records, spf_object(core, node.settings->domains[i].text));
 	set_text(object, "state", evidence_state_name(view.state));
 	set_flag(object, "is_listening", view.is_listening);
-	set_count(object, "queued", view.queued);
+	set_count(object, "queued", view.queued != NULL ? view.queued->count : 0);
+	add_waiting_mail(object, "waiting", &node, view.queued);
+	add_waiting_mail(object, "waiting_automatic", &node, view.queued_automatic);
+	if (node.ingress != NULL && view.defers_automatic_mail)
+		add_automatic_deferral(object, &node, &node.ingress->status.smarthost);
 	if (node.ingress != NULL)
 		add_server(object, &node, &node.ingress->status.smarthost);
 	set(object, "exits", exits);

@@ -141,7 +141,10 @@ void print_exit_removal(const struct settings *settings, const struct friend *fr
 			print(_("%s was one of your exits. Remove its address from your SPF records, or\n"
 			        "whoever has that address can send mail in your name. To see the address, "
 			        "run:\n"
-			        "  meshctl check\n"),
+			        "  meshctl check\n"
+			        "Up to five days' mail may still be queued there, and can bounce if you "
+			        "remove it\n"
+			        "now. If you still trust this exit, wait that long.\n"),
 			        friend->name);
 	}
 }

@@ -107,6 +107,28 @@ static void print_outbound_heading(FILE *out, const json_t *entry)
 		        member_label(relay).text, domain, count, age.text);
 }
 
+/* Prints the heading for outbound mail that the mail server has yet to hand to an exit. */
+static void print_server_heading(FILE *out, const json_t *entry)
+{
+	long long count = field_integer(entry, "count");
+	struct age_text age = age_text(field_integer(entry, "oldest_age_s"));
+
+	if (field_equals(entry, "in_mail_server", "automatic"))
+		fprintf(out,
+		        ngettext("Queued on your mail server: %lld bounce, auto-reply or postmaster message, "
+		                 "%s old\n",
+		                "Queued on your mail server: %lld bounces, auto-replies or postmaster "
+		                "messages, oldest %s\n",
+		                (unsigned long)count),
+		        count, age.text);
+	else
+		fprintf(out,
+		        ngettext("Queued on your mail server: %lld outbound message, %s old\n",
+		                "Queued on your mail server: %lld outbound messages, oldest %s\n",
+		                (unsigned long)count),
+		        count, age.text);
+}
+
 static void print_queue_entry(FILE *out, const json_t *entry)
 {
 	const json_t *relay = field_object(entry, "relay");
@@ -114,7 +136,9 @@ static void print_queue_entry(FILE *out, const json_t *entry)
 	long long count = field_integer(entry, "count");
 	struct age_text age = age_text(field_integer(entry, "oldest_age_s"));
 
-	if (field_flag(entry, "is_outbound"))
+	if (json_object_get(entry, "in_mail_server") != NULL)
+		print_server_heading(out, entry);
+	else if (field_flag(entry, "is_outbound"))
 		print_outbound_heading(out, entry);
 	else if (relay == NULL)
 		fprintf(out,
@@ -153,7 +177,8 @@ void render_queue(FILE *out, const json_t *view)
 
 	render_queue_entries(out, view);
 	for (size_t i = 0; i < json_array_size(view); i++)
-		has_local |= field_object(json_array_get(view, i), "relay") == NULL;
+		has_local |= field_object(json_array_get(view, i), "relay") == NULL &&
+		             json_object_get(json_array_get(view, i), "in_mail_server") == NULL;
 	if (!has_local)
 		fprintf(out, "%s\n", _("No mail for friends is queued here."));
 }

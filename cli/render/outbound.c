@@ -41,6 +41,100 @@ static struct label ago(const json_t *object, const char *name)
 	return ago_label(field_integer(object, name));
 }
 
+/* --- Mail that waits --- */
+
+/* Only a local Postfix's queue can be counted. For other servers, the last deferral is all that we know. */
+static void add_automatic_mail(json_t *lines, const json_t *outbound)
+{
+	const json_t *waiting = field_object(outbound, "waiting_automatic");
+	const json_t *deferral = field_object(outbound, "automatic_deferral");
+	long long count = field_integer(waiting, "count");
+
+	if (waiting != NULL)
+		add_line(lines,
+		        json_sprintf(ngettext("%lld bounce, auto-reply or postmaster message is waiting on "
+		                              "your mail server:",
+		                             "%lld bounces, auto-replies or postmaster messages are waiting "
+		                             "on your mail server:",
+		                             (unsigned long)count),
+		                count),
+		        waiting);
+	else if (deferral != NULL)
+		add_line(lines,
+		        json_sprintf(_("The last bounce, auto-reply or postmaster message was deferred %s:"),
+		                ago(deferral, "age_s").text),
+		        deferral);
+}
+
+static bool is_used_up(const json_t *report, const char *used, const char *limit)
+{
+	return field_integer(report, limit) > 0 &&
+	       field_integer(report, used) >= field_integer(report, limit);
+}
+
+static void add_reached_limit(json_t *lines, const json_t *exit)
+{
+	const json_t *report = field_object(exit, "report");
+	const char *name = field_word(exit, "name");
+
+	if (is_used_up(report, "used", "limit"))
+		add_line(lines,
+		        json_sprintf(_("Daily limit reached at %s for all mail (%lld)."), name,
+		                field_integer(report, "limit")),
+		        NULL);
+	else if (is_used_up(report, "forward_used", "forward_limit"))
+		add_line(lines,
+		        json_sprintf(_("Daily limit reached at %s for forwards, bounces and auto-replies "
+		                       "(%lld of %lld). Other mail is still being sent."),
+		                name, field_integer(report, "forward_limit"), field_integer(report, "limit")),
+		        NULL);
+}
+
+static void add_stuck_count(json_t *lines, const json_t *exit)
+{
+	long long count = field_integer(field_object(field_object(exit, "report"), "stuck"), "count");
+
+	if (count > 0)
+		add_line(lines,
+		        json_sprintf(
+		                ngettext("Mail to %lld recipient is waiting at %s.",
+		                        "Mail to %lld recipients is waiting at %s.", (unsigned long)count),
+		                count, field_word(exit, "name")),
+		        NULL);
+}
+
+static void print_lines(FILE *out, int column, const json_t *lines)
+{
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		fprintf(out, "%*s", column, "");
+		print_wrapped(out, column, field_text(json_array_get(lines, i), "text"));
+		print_quotation(out, column + 2, field_text(json_array_get(lines, i), "quotation"));
+	}
+}
+
+static json_t *delays_new(const json_t *outbound)
+{
+	const json_t *exits = json_object_get(outbound, "exits");
+	json_t *lines = json_array();
+
+	for (size_t i = 0; i < json_array_size(exits); i++) {
+		add_reached_limit(lines, json_array_get(exits, i));
+		add_stuck_count(lines, json_array_get(exits, i));
+	}
+	add_automatic_mail(lines, outbound);
+	return lines;
+}
+
+void print_outbound_delays(FILE *out, const json_t *view)
+{
+	json_t *lines = delays_new(field_object(view, "outbound"));
+
+	if (json_array_size(lines) > 0)
+		fputc('\n', out);
+	print_lines(out, 0, lines);
+	json_decref(lines);
+}
+
 /* --- The mail server --- */
 
 static void add_last_message(json_t *lines, const json_t *outbound)
@@ -94,6 +188,7 @@ static void add_server(json_t *paragraphs, const json_t *outbound)
 		                             (unsigned long)field_integer(deferrals, "count")),
 		                field_integer(deferrals, "count"), ago(deferrals, "age_s").text),
 		        deferrals);
+	add_automatic_mail(lines, outbound);
 	add_recent_mail(lines, outbound);
 	if (field_integer(failed, "count") > 0)
 		add_line(lines,
@@ -160,6 +255,12 @@ static void add_report(json_t *lines, const json_t *report)
 	        json_sprintf(_("You have used %lld of %lld recipients per day."),
 	                field_integer(report, "used"), field_integer(report, "limit")),
 	        NULL);
+	if (field_integer(report, "forward_used") > 0)
+		add_line(lines,
+		        json_sprintf(_("Forwards, bounces and auto-replies have used %lld of their %lld."),
+		                field_integer(report, "forward_used"),
+		                field_integer(report, "forward_limit")),
+		        NULL);
 	if (!field_flag(report, "carries_bounces"))
 		add_sentence(lines, _("Does not relay bounces from your mail server."));
 	if (field_integer(stuck, "count") > 0)
@@ -234,16 +335,11 @@ json_t *outbound_paragraphs_new(const json_t *view)
 
 static void print_paragraph(FILE *out, const json_t *paragraph)
 {
-	const json_t *lines = json_object_get(paragraph, "lines");
 	const char *state = field_text(paragraph, "state");
 
 	fprintf(out, "%*s%s%s%s\n", TITLE_INDENT, "", field_text(paragraph, "title"),
 	        state[0] != '\0' ? ": " : "", evidence_word(state));
-	for (size_t i = 0; i < json_array_size(lines); i++) {
-		fprintf(out, "%*s", LINE_INDENT, "");
-		print_wrapped(out, LINE_INDENT, field_text(json_array_get(lines, i), "text"));
-		print_quotation(out, LINE_INDENT + 2, field_text(json_array_get(lines, i), "quotation"));
-	}
+	print_lines(out, LINE_INDENT, json_object_get(paragraph, "lines"));
 }
 
 void print_outbound(FILE *out, const json_t *view)

@@ -16,3 +16,6 @@ json_t *outbound_paragraphs_new(const json_t *view);
 
 /* Prints the paragraphs from outbound_paragraphs_new(). */
 void print_outbound(FILE *out, const json_t *view);
+
+/* Prints, after a blank line, the outbound mail that waits and the daily limits that are reached, if any. */
+void print_outbound_delays(FILE *out, const json_t *view);

@@ -6,6 +6,7 @@
 #include "cli/common/i18n.h"
 #include "cli/common/net_option.h"
 #include "cli/render/age.h"
+#include "cli/render/outbound.h"
 #include "cli/render/text.h"
 
 enum { NAMES_SHOWN = 6, LABEL_WIDTH = 15 };
@@ -220,4 +221,5 @@ void print_summary(FILE *out, const json_t *view)
 	print_quarantine_row(&summary, view);
 	if (summary.has_rows)
 		fputc('\n', out);
+	print_outbound_delays(out, view);
 }

@@ -11,6 +11,12 @@ static const struct field exit_contact_fields[] = {
 };
 static const struct schema exit_contact_schema = {SCHEMA(struct exit_contact, exit_contact_fields)};
 
+static const struct field former_exit_fields[] = {
+        FIELD(FIELD_KEY, struct former_exit, key, 0),
+        FIELD(FIELD_UINT, struct former_exit, sent_s, INT64_MAX),
+};
+static const struct schema former_exit_schema = {SCHEMA(struct former_exit, former_exit_fields)};
+
 static const struct field day_fields[] = {
         FIELD(FIELD_UINT, struct outbound_day, day, UINT32_MAX),
         FIELD(FIELD_UINT, struct outbound_day, messages, UINT32_MAX),
@@ -66,5 +72,9 @@ static const struct field smarthost_status_fields[] = {
         FIELD(FIELD_UINT, struct smarthost_status, unanswered_s, INT64_MAX, .is_appended = true),
         FIELD(FIELD_RECORD, struct smarthost_status, sent_mail, 0, .element = &sent_mail_schema,
                 .is_appended = true),
+        ARRAY_FIELD(struct smarthost_status, former_exits, former_exit_count, EXITS_MAX, &former_exit_schema,
+                .is_appended = true),
+        FIELD(FIELD_UINT, struct smarthost_status, automatic_deferred_s, INT64_MAX, .is_appended = true),
+        FIELD(FIELD_REASON, struct smarthost_status, automatic_deferred_reason, 0, .is_appended = true),
 };
 const struct schema smarthost_status_schema = {SCHEMA(struct smarthost_status, smarthost_status_fields)};

@@ -19,6 +19,12 @@ struct exit_contact {
 	int64_t sent_s;       /* when it last accepted a message */
 };
 
+/* An exit that is no longer usable, but has accepted mail that it may yet bounce. */
+struct former_exit {
+	uint8_t key[KEY_SIZE];
+	int64_t sent_s; /* when it last accepted a message */
+};
+
 enum { OUTBOUND_DAYS = 7 };
 
 struct outbound_day {
@@ -79,8 +85,15 @@ struct smarthost_status {
 	struct exit_contact exits[EXITS_MAX];
 	unsigned exit_count;
 
+	struct former_exit former_exits[EXITS_MAX];
+	unsigned former_exit_count;
+
 	struct bounces bounces;
 	struct sent_mail sent_mail;
+
+	/* When an exit last deferred automatic mail (outbound_backlog.h); 0 once one accepts some. */
+	int64_t automatic_deferred_s;
+	struct reason automatic_deferred_reason;
 };
 
 extern const struct schema smarthost_status_schema;

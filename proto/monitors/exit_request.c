@@ -21,12 +21,12 @@ static void add_former_senders(const struct exit_monitor *monitor, struct spf_re
 {
 	for (unsigned i = 0; i < monitor->used.count; i++) {
 		const struct address *address = &monitor->used.list[i];
+		bool is_removable = addresses_contain(monitor->added.list, monitor->added.count, address) &&
+		                    exit_drains_get(&monitor->drains, address) == DRAIN_DONE;
 
 		if (exit_monitor_is_former(monitor, address))
-			spf->senders[spf->count++] = (struct spf_sender){.address = *address,
-			        .is_former = true,
-			        .is_removable = addresses_contain(
-			                monitor->added.list, monitor->added.count, address)};
+			spf->senders[spf->count++] = (struct spf_sender){
+			        .address = *address, .is_former = true, .is_removable = is_removable};
 	}
 }
 

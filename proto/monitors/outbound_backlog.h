@@ -21,6 +21,8 @@ struct outbound_backlog {
 	int64_t flushed_s;       /* likewise for the latest successful flush */
 	int64_t paused_until_ms; /* no flush begins before this */
 	bool wants_flush;
+	int64_t deferred_s;   /* the latest deferral by an exit that the ingress has reported
+	                       */
 	int64_t answering_ms; /* since when some exit has been accepting our probes; 0: none is */
 };
 
@@ -28,6 +30,15 @@ struct outbound_backlog {
 void outbound_backlog_run(struct outbound_backlog *backlog, struct context *ctx,
         const struct exit_monitor *exits, const struct smarthost_status *port,
         const struct queue_monitor *queue);
+
+/* Returns the deferred outbound mail in the mail server's queue that may raise a warning, or NULL. */
+const struct queue_stats *outbound_backlog_mail(const struct queue_monitor *queue);
+
+/*
+ * Returns the automatic mail there that an exit has deferred, or NULL: bounces, auto-replies and mail from
+ * postmaster. It raises no warning, because it may be one of our alerts.
+ */
+const struct queue_stats *outbound_backlog_automatic_mail(const struct queue_monitor *queue);
 
 /* Returns the number of deferred outbound recipients, other than those that a recent outage explains. */
 uint64_t outbound_backlog_stuck(

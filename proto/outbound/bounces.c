@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "proto/outbound/bounces.h"
 
+#include "proto/smtp/smtp_command.h"
+#include "proto/util/alloc.h"
+
 enum { DAY_S = 86400 };
 
 static struct outbound_day *get_today(struct bounces *bounces, int64_t now_s)
@@ -51,6 +54,31 @@ void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, 
 	bounces->retried_s = 0;
 	bounces->reason = failure->diagnostic;
 	memcpy(bounces->recipient, failure->recipient, sizeof bounces->recipient);
+}
+
+bool bounces_is_forwarder(const char *sender)
+{
+	static const char *const prefixes[] = {
+	        "postmaster@", "srs0=", "srs0+", "srs0-", "srs1=", "srs1+", "srs1-"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++) {
+		struct bytes text = text_bytes(sender);
+
+		if (command_skip(&text, prefixes[i]))
+			return true;
+	}
+	return false;
+}
+
+void bounces_record_forward(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s)
+{
+	struct dsn_failure routine = *failure;
+
+	routine.is_routine = true;
+	if (bounces->series > 0 && !has_series_ended(bounces, now_s))
+		get_today(bounces, now_s)->bounces++;
+	else
+		bounces_record(bounces, &routine, now_s);
 }
 
 struct outbound_day bounces_recent(const struct bounces *bounces, int64_t now_s)

@@ -21,12 +21,22 @@ enum {
 	BOUNCE_DELAY_S = 600,            /* a retry that has not bounced by then counts as delivered */
 };
 
-/* Counts a message that an exit has accepted for these recipients. */
+/* Counts a message that an exit has accepted for these recipients. Pass none for a forward. */
 void bounces_record_message(
         struct bounces *bounces, const struct mailbox *recipients, unsigned count, int64_t now_s);
 
 /* Counts one bounce, however many recipients it lists. `failure` is the most serious of them. */
 void bounces_record(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s);
+
+/*
+ * Returns true if mail from `sender` is mostly forwards: postmaster, to which we rewrite their senders, or an
+ * SRS address. Receivers judge the original author rather than the exit, so such mail has no part in a
+ * series.
+ */
+bool bounces_is_forwarder(const char *sender);
+
+/* Like bounces_record(), for the bounce of such mail. */
+void bounces_record_forward(struct bounces *bounces, const struct dsn_failure *failure, int64_t now_s);
 
 /* Returns the totals for the last OUTBOUND_DAYS days. */
 struct outbound_day bounces_recent(const struct bounces *bounces, int64_t now_s);

@@ -108,6 +108,12 @@ unsigned outbound_policy_used(
 	return current_usage(policy, ctx, friend).recipients;
 }
 
+unsigned outbound_policy_provoked(
+        const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE])
+{
+	return current_usage(policy, ctx, friend).provoked;
+}
+
 static bool has_local_part(const char *address, const char *local_part)
 {
 	const char *at_sign = strrchr(address, '@');
@@ -190,7 +196,7 @@ static enum outbound_verdict check_limit(
 
 	if (usage.recipients + wanted > limit + (request->is_alert ? ALERT_ALLOWANCE : 0))
 		return OUTBOUND_LIMIT_REACHED;
-	if (is_provoked(request) && usage.provoked + wanted > (limit + 1) / 2)
+	if (is_provoked(request) && usage.provoked + wanted > exit_provoked_limit(limit))
 		return OUTBOUND_BOUNCE_LIMIT;
 	return OUTBOUND_OK;
 }

@@ -59,6 +59,10 @@ enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, stru
 unsigned outbound_policy_used(
         const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE]);
 
+/* Returns how many of those received bounces or forwards. */
+unsigned outbound_policy_provoked(
+        const struct outbound_policy *policy, const struct context *ctx, const uint8_t friend[KEY_SIZE]);
+
 /*
  * Chooses the HELO for a friend's null-sender mail, where SPF checks the HELO name. The friend may only use
  * `helo_name` if it owns the closest routed domain at or above that name.

@@ -17,6 +17,7 @@ static void add_usage(struct exit_report *report, const struct context *ctx, con
 {
 	if (friend != NULL) {
 		report->used = outbound_policy_used(inputs->policy, ctx, friend);
+		report->provoked = outbound_policy_provoked(inputs->policy, ctx, friend);
 		return;
 	}
 	for (unsigned i = 0; i < ctx->settings->friend_count; i++)

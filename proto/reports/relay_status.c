@@ -39,11 +39,19 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 	return sorted_find(status->reports, status->report_count, sizeof *status->reports, relay, by_key);
 }
 
-const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE])
+const struct exit_report *relay_status_exit_queue(
+        const struct relay_status *status, const uint8_t relay[KEY_SIZE])
 {
 	const struct relay_report *report = relay_status_get(status, relay);
 
 	return report != NULL && report->exit_expires_ms != 0 ? &report->exit : NULL;
+}
+
+const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE])
+{
+	const struct exit_report *report = relay_status_exit_queue(status, relay);
+
+	return report != NULL && report->limit > 0 ? report : NULL;
 }
 
 enum accept_status relay_status_accepts(
@@ -157,7 +165,7 @@ static void store_exit(struct relay_report *report, const struct context *ctx, c
 	drop_bad_name(&exit->helo);
 	drop_bad_name(&exit->ptr);
 	exit->stuck_reason = text_reason(message->exit.stuck_reason.text);
-	report->exit_expires_ms = exit->limit > 0 ? ctx->now.mono_ms + FEED_EXPIRY_MS : 0;
+	report->exit_expires_ms = ctx->now.mono_ms + FEED_EXPIRY_MS;
 }
 
 bool relay_status_on_message(struct relay_status *status, const struct received *received)

@@ -59,6 +59,11 @@ const struct relay_report *relay_status_get(const struct relay_status *status, c
 /* Returns the friend's exit report, or NULL if there is none. Valid until the next non-const call. */
 const struct exit_report *relay_status_exit(const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
 
+/* Like relay_status_exit(), but also for a friend that has stopped being an exit and is draining its queue.
+ */
+const struct exit_report *relay_status_exit_queue(
+        const struct relay_status *status, const uint8_t relay[KEY_SIZE]);
+
 /* Returns why the relay doesn't accept our `domain`; ACCEPT_OK if it has reported no reason. */
 enum accept_status relay_status_accepts(
         const struct relay_status *status, const uint8_t relay[KEY_SIZE], const char *domain);

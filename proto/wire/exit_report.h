@@ -57,4 +57,11 @@ struct exit_report {
 	uint32_t policy_count;      /* how many of `stuck` are deferred for policy reasons */
 	uint32_t policy_oldest_s;   /* Unix time when the oldest of those arrived */
 	bool has_held_mail;         /* the operator has put some of `stuck` on hold */
+	uint32_t provoked;          /* how much of `used` went to bounces and forwards */
 };
+
+/* Returns the part of a daily limit that bounces and forwards may use (SPEC 8.15). */
+static inline uint32_t exit_provoked_limit(uint32_t limit)
+{
+	return limit - limit / 2;
+}

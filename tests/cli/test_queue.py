@@ -76,7 +76,7 @@ def test_complete_listing_overrides_cached_summary(server, daemon):
         + [counted("luz.example", relay, 6) for relay in (ANA, ROSA, offline)],
     )
     entries = server.json("queue list")
-    assert daemon.calls() == [["ask-queues"], ["queue-answers", "7"], ["queue"]]
+    assert daemon.calls() == [["ask-queues"], ["queue-answers", "7"], ["queue"], ["status"]]
     fields = ("domain", "relay", "count", "oldest_age_s", "on_hold")
     assert [(*map(entry.get, fields), len(entry.get("messages", ()))) for entry in entries] == [
         ("ana.example", None, 2, 500, True, 3),

@@ -135,6 +135,19 @@ def test_does_not_configure_exit_until_spf_lists_it(setup, spf, message):
     assert "--json dns eva\n" in (setup.directory / "requests").read_text()
 
 
+def test_names_the_limits_and_warns_before_lowering_them(setup):
+    limits = {"ana": 2000, "eva": 200}
+    members = [offer(name, exit_limit=limit, exit_forward_limit=limit // 2) for name, limit in limits.items()]
+    setup.write(**{"answer.members": members})
+    output = " ".join(setup.run("ana").split())
+    assert "at ana: 2000. Forwards, bounces and auto-replies may use only 1000" in output
+    assert "lowers" not in output + setup.run("--dry-run", "ana", "eva")
+    assert "lowers your daily limit from 2000 to 200" in setup.run("--dry-run", "eva")
+    output = " ".join(setup.run("eva").split())
+    assert output.count("from 2000 to 200") == 1
+    assert "ana is no longer your exit. Keep it running and in your SPF records" in output
+
+
 def cache_old_spf(setup):
     record = {**SPF, "note": "spf_cached", "wait_s": 3600, "advice": "Wait 1 hour."}
     setup.write(**{"answer.dns": {"dns_records": [record]}})

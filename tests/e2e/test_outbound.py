@@ -21,7 +21,7 @@ from tests.support.remedy import fix_commands, steps_in
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, provider_hostname
 
-pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
+pytestmark = [pytest.mark.sandbox(seconds=450), pytest.mark.ordered]
 
 LUZ = "luz.example"
 MARTA = f"marta@{LUZ}"
@@ -177,6 +177,8 @@ def test_reports_mail_stuck_on_exit(community, luz):
     wait_until("the exit has tried", lambda: "delay_reason" in community.queue("vps"), SECONDS, interval=1)
     community["vps"].sh("meshctl check")
     assert "Try again later" in community.wait_for_details("luz", "Mail to 1 recipient has been stuck")
+    screen = luz.sh("meshctl status")
+    assert "OK, via vps" in screen and "1 recipient is waiting at vps" in screen
     community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     assert " 1 outbound" in community["vps"].sh("meshctl queue flush luz")
     wait_for_message(community, "stuck")
@@ -225,6 +227,43 @@ def test_a_flood_of_forwards_stops_neither_our_own_mail_nor_alerts(community, lu
     wait_until("the test alert arrives", lambda: "From: meshd" in "".join(community.mail.inbox()), SECONDS, 1)
     community.run("luz", "meshctl config unset alert_to; postsuper -d ALL")
     community.run("vps", "meshctl config set outbound_limit 2000")
+
+
+def test_deferred_auto_replies_and_their_limit_are_shown_without_a_check(community, luz):
+    """The flood has used more than half of this limit, but not all of it."""
+    limit = used_recipients(community) + 2
+    community.run("vps", f"meshctl config set outbound_limit {limit}")
+    check_until_gone(community, "outbound_stuck")
+    send_by_postfix(community, luz, "below the limit")
+    wait_for_message(community, "below the limit")
+    before = community.check("luz")
+    for _ in range(3):
+        luz.run("sendmail", "-f", "<>", EXTERNAL_SENDER, input=message("auto-reply"))
+    screen = " ".join(community.wait_for_output("luz", "meshctl status", "3 bounces, auto-replies").split())
+    assert "Daily limit reached at vps for forwards, bounces and auto-replies" in screen
+    assert "their half" in screen and "OK, via vps" in screen
+    after = community.status("luz")
+    assert after["severity"] == before["severity"] and len(after["warnings"]) <= len(before["warnings"])
+    assert "Queued on your mail server: 3 bounces" in luz.sh("meshctl queue")
+    schema.check("status", luz.sh("meshctl --json status", check=False))
+    schema.check("queue list", luz.sh("meshctl --json queue"))
+    assert f"limit at vps: {limit}." in luz.sh(SETUP)
+
+    send_by_postfix(community, luz, "at the limit")
+    community.wait_for_output("luz", "meshctl status", "Daily limit reached at vps for all mail")
+    luz.sh("postsuper -d ALL")
+    community.run("vps", "meshctl config set outbound_limit 2000")
+    check_until_gone(community, "exit_fails")
+
+
+def test_rejected_forwards_are_not_blamed_on_the_exit(community, luz):
+    bounced = community.check("luz")["outbound"]["recent_bounces"]["count"]
+    community.external.sh("postconf -e smtpd_data_restrictions=reject; systemctl reload postfix")
+    for _ in range(3):
+        luz.run("sendmail", "-f", "author@other.example", EXTERNAL_SENDER, input=message("forward"))
+    community.wait_for_details("luz", f" {bounced + 3} bounced")
+    community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
+    assert "outbound_bounces" not in findings(community)
 
 
 def test_the_documented_steps_delete_only_the_spam(community, luz):
@@ -561,6 +600,13 @@ def test_exim_sends_and_still_signs(community, luz, is_split):
     check_for(community, "outbound_stuck/no_smarthost")
 
 
+def send_by_smtp(luz, recipients, text):
+    with luz.network():
+        client = smtplib.SMTP("127.0.0.1", local_hostname="localhost", timeout=SECONDS)
+    with client:
+        client.sendmail(MARTA, recipients, text)
+
+
 def test_opensmtpd_sends(community, luz):
     luz.sh("systemctl stop exim4; meshctl config set mta other")
     luz.add_packages("opensmtpd")
@@ -568,11 +614,21 @@ def test_opensmtpd_sends(community, luz):
     luz.sh("systemctl start opensmtpd")
     assert "OpenSMTPD" in outbound_setup.set_up(community, "luz")
     text = signed_message(luz, "by OpenSMTPD")
-    with luz.network():
-        client = smtplib.SMTP("127.0.0.1", local_hostname="localhost", timeout=SECONDS)
-    with client:
-        client.sendmail(MARTA, EXTERNAL_SENDER, text)
+    send_by_smtp(luz, [EXTERNAL_SENDER], text)
     wait_for_message(community, "by OpenSMTPD")
+
+
+def test_opensmtpd_sends_to_many_recipients_at_once_up_to_the_daily_limit(community, luz):
+    """SPEC 9.11. Nobody has these addresses, so the exit returns them all in one bounce."""
+    used = used_recipients(community)
+    community.run("vps", f"meshctl config set outbound_limit {used + 250}")
+    send_by_smtp(luz, [f"member{number}@gone.example" for number in range(280)], message("mailing"))
+    wait_until("250 have left", lambda: used_recipients(community) == used + 250, SECONDS, 1)
+    community.wait_for_output(
+        "luz", "grep -c 'send-bounced.*member' /var/lib/meshd-ingress/*/messages.log", "250"
+    )
+    community.run("vps", "meshctl config set outbound_limit 2000")
+    luz.sh("smtpctl remove all")
     assert_undo_refuses(luz)
     luz.sh("systemctl stop opensmtpd")
 

@@ -10,6 +10,7 @@ import pytest
 
 from tests.e2e import outbound_setup
 from tests.e2e.scenario import LUZ
+from tests.support import dns_table
 from tests.support.community import CONF, SECONDS, Community
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL_SENDER, NET, add_address
@@ -73,6 +74,36 @@ def wait_for_arrival(community, subject, count):
         return sum(f"\nSubject: {subject}\n" in text for text in community.mail.inbox()) == count
 
     wait_until(f"{count} messages {subject!r} arrive", have_arrived, SECONDS, interval=0.5)
+
+
+def test_following_our_advice_after_a_change_of_exits_bounces_nothing(community):
+    """SPEC 9.11. rosa holds two messages when she is dropped, and one of them has no such recipient."""
+    luz, rosa, receiver = community["luz"], community["rosa"], community.external
+
+    def follow_dns_advice():
+        community.check("luz")
+        community.set_zone(
+            LUZ, dns_table.apply(community.zones[LUZ], luz.sh("meshctl dns", check=False), LUZ)
+        )
+        community.registrar.sh("systemctl restart unbound")
+        return rosa.public in "".join(line for line in community.zones[LUZ].splitlines() if "v=spf1" in line)
+
+    community.run("luz", "meshctl config unset exit ana")
+    receiver.sh("postconf -e 'smtpd_client_restrictions=defer'; systemctl reload postfix")
+    wait_until("only rosa is used", lambda: len(community.check("luz")["outbound"]["exits"]) == 1, SECONDS, 1)
+    send(community, "held by rosa", 1)
+    luz.run("sendmail", "-f", f"marta@{LUZ}", "nadie@outside.example", input="Subject: mistyped\n\n")
+    wait_until("both wait", lambda: community.queue("rosa").count('"outbound: ') == 2, SECONDS, 1)
+    assert "Keep it running" in community.run("luz", f"{outbound_setup.SETUP} ana")
+    assert follow_dns_advice()  # before rosa has listed her queue
+    rosa.sh("meshctl check", check=False)
+    assert follow_dns_advice() and "former exit" not in luz.sh("meshctl status", check=False)
+
+    receiver.sh("postconf -X smtpd_client_restrictions; systemctl reload postfix")
+    rosa.sh("meshctl queue flush luz")
+    wait_for_arrival(community, "held by rosa", 1)
+    community.wait_for_output("luz", "meshctl trace nadie@outside.example", "Bounced: the exit rosa")
+    community.run("luz", "meshctl config add exit rosa")
 
 
 def test_an_added_exit_that_spf_rejects_gets_no_mail(community):

@@ -255,6 +255,21 @@ def test_limit_in_mid_transaction_defers_only_the_later_recipients(home, ana):
     assert logged("recipient", "outcome") == [("b@out.test", "send-deferred"), ("a@out.test", "sent")]
 
 
+def test_forwards_1000_recipients_and_logs_those_that_it_defers_itself(home, ana):
+    """SPEC 9.11"""
+    recipients = [f"{number}@out.test" for number in range(1001)]
+    client = log_in()
+    assert client.sendmail("luz@luz.test", recipients, MESSAGE).keys() == {"1000@out.test"}
+    assert envelopes(ana)[1:] == [f"RCPT TO:<{each}>" for each in recipients[:1000]]
+    client.mail("luz@luz.test")
+    assert client.docmd("RCPT TO:<a\x01b@out.test>")[0] == 451
+    assert [each for each in logged("outcome", "reply") if each[0] != "sent"] == [
+        ("send-deferred", "452 4.5.3 Too many recipients"),
+        ("send-deferred", "451 4.1.3 Unsupported recipient address syntax"),
+    ]
+    assert len(set(logged("id"))) == 2
+
+
 def test_only_a_rejected_address_or_message_is_final(home, ana):
     for command, reply, code in [
         ("RCPT", "554 No", 451),
@@ -292,6 +307,17 @@ def test_a_deferred_alert_is_not_counted(home, ana):
     client.quit()
     assert send()[0] == 451
     assert wait_for_status("the outage is noted", lambda status: status.get("unanswered_s"))["deferrals"] == 2
+
+
+def test_a_deferred_auto_reply_is_noted_until_another_leaves(home, ana):
+    ana.replies = {"RCPT": "450 Limit"}
+    assert send(sender="")[0] == 451
+    ana.replies = {}
+    assert send()[0] == 250
+    status = wait_for_status("other mail has left", lambda status: status["sent_s"])
+    assert status["automatic_deferred_s"] and "450 Limit" in str(status["automatic_deferred_reason"])
+    assert send(sender="")[0] == 250
+    wait_for_status("the note is gone", lambda status: not status.get("automatic_deferred_s"))
 
 
 @pytest.mark.parametrize("lines", [1, 20000])

@@ -190,7 +190,9 @@ class TestPostfixQueue:
         reason = f"host 127.0.0.25[127.0.0.25] said: 451 {reply} (in reply to RCPT TO command)"
         to = {"address": "luz@far.test", "delay_reason": reason}
         found = read(json.dumps({**self.queued_at(1), "sender": sender, "recipients": [to]}), "home-outbound")
-        assert [(stats["count"], stats["unanswered_count"]) for stats in found] == counts
+        counted = [stats for stats in found if stats["domain"] != "null-sender.invalid"]
+        assert [(stats["count"], stats["unanswered_count"]) for stats in counted] == counts
+        assert [(stats["count"], stats["reason"]) for stats in found] == [(1, f"451 {reply}")]
 
     def test_lists_each_message_once(self, read):
         lines = read(2 * listing("postfix-3.7.json"), "directions")

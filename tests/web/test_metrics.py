@@ -26,6 +26,7 @@ NOT_METRICS = {
 NOT_METRICS |= {"days", "cause", "config_error"}  # history, and details of findings
 NOT_METRICS |= {"static_mx", "mx_ttl_s", "has_external_vpn", "still_missing"}  # only used for advice
 NOT_METRICS |= {"mta_sts", "is_other_server", "wait_s"}  # likewise
+NOT_METRICS |= {"size_kib", "forward_limit", "forward_used"}  # they only explain why mail waits
 
 
 def metric_names(text):

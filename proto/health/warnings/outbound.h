@@ -52,10 +52,13 @@ bool outbound_lacks_exit(const struct context *ctx, const struct health_inputs *
 /*
  * Returns the overall state of outbound mail. It is broken if the smarthost port, every exit or the SPF
  * record of a domain in use is broken, or if mail is stuck or keeps bouncing. It is verified only if a recent
- * message did not bounce and the latest one was not deferred.
+ * message met no more than a routine bounce, and the latest one was not deferred.
  */
 enum evidence_state outbound_state(
         const struct context *ctx, const struct health_inputs *inputs, const struct path_checks *checks);
+
+/* Returns true if an exit deferred the last automatic message so recently that it may still be queued. */
+bool outbound_defers_automatic_mail(const struct context *ctx, const struct health_inputs *inputs);
 
 /* Adds the warnings about outbound mail. */
 void outbound_warnings_add(struct warning_scan *scan);

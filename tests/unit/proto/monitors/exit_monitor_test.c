@@ -7,17 +7,26 @@
 #include <stdio.h>
 
 #include "proto/core_state.h"
+#include "proto/util/alloc.h"
 #include "tests/unit/support/cluster.h"
+
+enum { MINUTE = 60, DAY = 86400 };
 
 static bool lists_exit; /* the record for luz.test has a term for eva; no other record does */
 static bool is_exit_down;
-static struct spf_sender former; /* the former exit in the latest request that had one */
+static struct queue_stats at_exit; /* luz's mail in eva's queue */
+static struct spf_sender former;   /* the former exit in the latest request that had one */
 
 static void answer(enum node_index node, struct job_result *result)
 {
 	const struct spf_request *request = &cluster.request->spf;
 
 	result->exit_probe.is_accepted = !is_exit_down;
+	result->exit_port.port = EXIT_PORT_OPEN;
+	if (node == EVA && result->type == JOB_QUEUE && at_exit.count > 0) {
+		result->queue.outbound = array_copy(&at_exit, 1, sizeof at_exit);
+		result->queue.outbound_count = 1;
+	}
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		if (strcmp(result->mx.answers[i].domain, "new.test") == 0)
 			result->mx.answers[i].record_count = 0;
@@ -38,6 +47,7 @@ static void use_exit(bool was_listed)
 
 	lists_exit = was_listed;
 	is_exit_down = false;
+	at_exit = (struct queue_stats){.domain = "luz.test"};
 	former = (struct spf_sender){.is_former = false};
 	cluster.tamper = answer;
 	cluster.nodes[EVA].settings.outbound_limit = 5;
@@ -50,11 +60,16 @@ static void use_exit(bool was_listed)
 	cluster_run(60);
 }
 
-static void drop_exit(void)
+static void stop_using_exit(void)
 {
 	cluster.nodes[LUZ].settings.exit_count = 0;
 	cluster_configure(LUZ);
 	cluster_run(60);
+}
+
+static void drop_exit(void)
+{
+	stop_using_exit();
 	assert_non_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
 }
 
@@ -77,6 +92,105 @@ static void term_that_is_older_than_the_exits_claim_stays(void **state)
 	use_exit(true);
 	drop_exit();
 	assert_false(former.is_removable);
+}
+
+static void queue_at_exit(uint64_t count)
+{
+	at_exit.count = count;
+	at_exit.oldest_s = cluster.now.wall_ms / 1000;
+	cluster_run(60);
+}
+
+static void assert_no_advice_to_remove(void)
+{
+	assert_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
+	assert_false(former.is_removable);
+}
+
+static void assert_advice_to_remove(void)
+{
+	assert_non_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
+	assert_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT)->detail);
+	assert_true(former.is_removable);
+}
+
+/* SPEC 9.11 */
+static void dropped_exit_stays_in_spf_until_its_queue_is_empty(void **state)
+{
+	(void)state;
+	use_exit(false);
+	queue_at_exit(1);
+	stop_using_exit();
+	assert_no_advice_to_remove();
+	cluster.nodes[EVA].settings.outbound_limit = 0; /* it goes on delivering */
+	cluster_configure(EVA);
+	cluster_reboot(LUZ);
+	cluster_run(10L * MINUTE);
+	assert_no_advice_to_remove();
+	queue_at_exit(0);
+	assert_advice_to_remove();
+	cluster.nodes[EVA].is_offline = true; /* we already know that its queue is empty */
+	cluster_run(40L * MINUTE);
+	assert_advice_to_remove();
+}
+
+/* SPEC 9.11 */
+static void empty_report_says_nothing_about_a_message_just_sent(void **state)
+{
+	(void)state;
+	use_exit(false);
+	cluster.nodes[LUZ].ingress.report.smarthost.sent_s = cluster.now.wall_ms / 1000;
+	cluster_run(5);
+	stop_using_exit();
+	assert_no_advice_to_remove();
+	cluster_wait(3L * MINUTE);
+	assert_advice_to_remove();
+}
+
+/* SPEC 9.11 */
+static void dropped_exit_that_cannot_be_asked_may_hold_mail_for_five_days(void **state)
+{
+	(void)state;
+	use_exit(false);
+	cluster.nodes[EVA].is_offline = true;
+	cluster_run(40L * MINUTE);
+	stop_using_exit();
+	cluster_reboot(LUZ);
+	cluster.now.wall_ms += 1000L * 4 * DAY;
+	cluster_run(60);
+	cluster_assert_finding(
+	        cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT), "spf_lists_former_exit/unasked");
+	assert_false(former.is_removable);
+	cluster.now.wall_ms += 1000L * 2 * DAY;
+	cluster_run(60);
+	assert_advice_to_remove();
+}
+
+/* SPEC 9.11 */
+static void dropped_exit_cannot_keep_its_pass_by_reporting_mail(void **state)
+{
+	(void)state;
+	use_exit(false);
+	queue_at_exit(1);
+	stop_using_exit();
+	cluster_wait(5L * DAY);
+	assert_no_advice_to_remove();
+	cluster_wait(DAY / 4);
+	assert_advice_to_remove();
+}
+
+static void unreachable_receiver_leaves_the_exit_verified(void **state)
+{
+	(void)state;
+	use_exit(false);
+	queue_at_exit(1);
+	const struct exit_health exit = core_view_outbound(cluster.nodes[LUZ].core).exits[0];
+
+	assert_int_equal(exit.report->stuck, 1);
+	assert_int_equal(exit.state, EVIDENCE_VERIFIED);
+	at_exit.deferral = DEFERRAL_HELD;
+	cluster_run(60);
+	assert_int_equal(core_view_outbound(cluster.nodes[LUZ].core).exits[0].state, EVIDENCE_UNTESTED);
 }
 
 static void unfinished_second_domain_needs_no_spf_yet(void **state)
@@ -175,4 +289,9 @@ UNIT_MAIN(CLUSTER_TEST(ninth_relay_can_become_an_exit_and_displaces_the_predicte
         STOPPED_CLUSTER_TEST(failing_relay_hides_its_exit_only_if_they_failed_together),
         STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
         STOPPED_CLUSTER_TEST(term_that_is_older_than_the_exits_claim_stays),
+        STOPPED_CLUSTER_TEST(dropped_exit_stays_in_spf_until_its_queue_is_empty),
+        STOPPED_CLUSTER_TEST(empty_report_says_nothing_about_a_message_just_sent),
+        STOPPED_CLUSTER_TEST(dropped_exit_that_cannot_be_asked_may_hold_mail_for_five_days),
+        STOPPED_CLUSTER_TEST(dropped_exit_cannot_keep_its_pass_by_reporting_mail),
+        STOPPED_CLUSTER_TEST(unreachable_receiver_leaves_the_exit_verified),
         STOPPED_CLUSTER_TEST(unfinished_second_domain_needs_no_spf_yet))

@@ -75,10 +75,34 @@ static void counts_only_notifications_that_an_exit_wrote(void **state)
 	const struct envelope relayed = {.origin.address = {4, {192, 0, 2, 1}}};
 
 	(void)state;
-	assert_true(exits_is_notification(&status, exit, &bounce));
-	assert_false(exits_is_notification(&status, relay, &bounce));
-	assert_false(exits_is_notification(&status, exit, &letter));
-	assert_false(exits_is_notification(&status, exit, &relayed));
+	assert_true(exits_is_notification(&status, exit, &bounce, 0));
+	assert_false(exits_is_notification(&status, relay, &bounce, 0));
+	assert_false(exits_is_notification(&status, exit, &letter, 0));
+	assert_false(exits_is_notification(&status, exit, &relayed, 0));
+}
+
+static void rejected_forwards_neither_start_nor_revive_a_warning(void **state)
+{
+	struct bounces fresh = {}, cleared = after_bounces(&rejection, 3);
+
+	(void)state;
+	bounces_record_message(&cleared, &(struct mailbox){"a@big.test"}, 1, NOW_S);
+	for (unsigned i = 0; i < 3; i++) {
+		bounces_record_forward(&fresh, &rejection, NOW_S);
+		bounces_record_forward(&cleared, &rejection, NOW_S);
+	}
+	assert_false(bounces_are_repeated(&fresh, NOW_S) || bounces_are_repeated(&cleared, NOW_S));
+	assert_int_equal(bounces_recent(&fresh, NOW_S).bounces, 3);
+	assert_int_equal(bounces_recent(&cleared, NOW_S).bounces, 6);
+}
+
+static void knows_the_senders_of_forwards(void **state)
+{
+	(void)state;
+	assert_true(bounces_is_forwarder("postmaster@luz.test"));
+	assert_true(bounces_is_forwarder("SRS0=hash=tt=far.test=eve@luz.test"));
+	assert_false(bounces_is_forwarder("postmaster.luz@luz.test"));
+	assert_false(bounces_is_forwarder("srs@luz.test"));
 }
 
 static void warns_from_the_third_bounce_for_three_days(void **state)
@@ -189,8 +213,10 @@ static void the_wording_of_a_reply_shows_who_is_at_fault(void **state)
 }
 
 UNIT_MAIN(T(recognizes_a_bounced_alert_by_its_header), T(reads_only_failures_from_the_status_part),
-        T(counts_only_notifications_that_an_exit_wrote), T(warns_from_the_third_bounce_for_three_days),
-        T(mistyped_addresses_never_warn), T(only_a_retry_to_the_same_domain_ends_a_series),
+        T(counts_only_notifications_that_an_exit_wrote),
+        T(rejected_forwards_neither_start_nor_revive_a_warning), T(knows_the_senders_of_forwards),
+        T(warns_from_the_third_bounce_for_three_days), T(mistyped_addresses_never_warn),
+        T(only_a_retry_to_the_same_domain_ends_a_series),
         T(correcting_a_typo_elsewhere_does_not_clear_the_warning), T(totals_cover_seven_days),
         T(a_mistyped_retry_does_not_clear_the_warning), T(tells_a_null_mx_from_a_rejected_sender),
         T(the_wording_of_a_reply_shows_who_is_at_fault))
