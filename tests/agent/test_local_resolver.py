@@ -58,6 +58,7 @@ REQUESTS = [
     {"pools": [{"pool": POOL, "own_name": f"forged.{POOL}"}]},
     {"own_key": f"{LABEL}3umoos6atft6jvrqtosq2xy53sdgiesvgg4insunsq"},
     {"relays": [], "domains": [DOMAIN]},
+    {"subjects": [DOMAIN], "kind": "firing"},
     {"subjects": [DOMAIN], "kind": "firing", "is_offline": True},
     {"kind": "away", "name": "eva", "address": f"eva@{DOMAIN}", "duration_s": 3700},
     {"address": TWO, "port": 25, "domains": [DOMAIN]},
