@@ -155,10 +155,12 @@ bool dns_record_is(const ldns_rr *record, const char *owner, ldns_rr_type type);
 const ldns_rr *dns_find_record(const ldns_rr_list *records, const char *owner, ldns_rr_type type);
 
 /* Runs the next statement for each `record` that matches dns_record_is(). `break` does not end it. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `record` is a variable name */
 #define DNS_FOR_EACH(record, records, owner, type)                                                           \
 	for (size_t record##_index = 0; record##_index < ldns_rr_list_rr_count(records); record##_index++)   \
 		for (const ldns_rr *record = ldns_rr_list_rr(records, record##_index);                       \
 		        record != NULL && dns_record_is(record, owner, type); record = NULL)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Appends the addresses in matching records to `list`, until `*count` is `max`. */
 void dns_read_addresses(const ldns_rr_list *records, const char *owner, ldns_rr_type type,
