@@ -625,10 +625,9 @@ def test_opensmtpd_sends_to_many_recipients_at_once_up_to_the_daily_limit(commun
     send_by_smtp(luz, [f"member{number}@gone.example" for number in range(280)], message("mailing"))
     wait_until("250 have left", lambda: used_recipients(community) == used + 250, SECONDS, 1)
     community.wait_for_output(
-        "luz", "grep -c 'send-bounced.*member' /var/lib/meshd-ingress/*/messages.log", "250"
+        "luz", "grep -c 'member.*send-bounced' /var/lib/meshd-ingress/*/messages.log", "250"
     )
     community.run("vps", "meshctl config set outbound_limit 2000")
-    luz.sh("smtpctl remove all")
     assert_undo_refuses(luz)
     luz.sh("systemctl stop opensmtpd")
 
