@@ -11,6 +11,7 @@
 #include "store/os/file.h"
 
 #define STUB_ADDRESS "127.0.0.53"
+#define DISABLED "#meshd: " /* as in cli/scripts/lib.d/resolver.sh */
 
 const char *const resolv_conf_keywords[RESOLV_CONF_KINDS] = {
         [RESOLV_CONF_MANAGED] = "managed",
@@ -88,13 +89,16 @@ static struct resolv_conf parse(char *text)
 		char *line = strsep(&text, "\n");
 
 		is_generated |= names_generator(line);
-		const char *server = server_in(line);
+		bool is_disabled = strncmp(line, DISABLED, strlen(DISABLED)) == 0;
+		const char *server = server_in(is_disabled ? line + strlen(DISABLED) : line);
 
 		if (server == nullptr)
 			continue;
+		add_forwarder(&conf, server);
+		if (is_disabled)
+			continue;
 		has_stub |= strcmp(server, STUB_ADDRESS) == 0;
 		has_others |= strcmp(server, STUB_ADDRESS) != 0;
-		add_forwarder(&conf, server);
 	}
 	if (has_stub && !has_others)
 		conf.kind = RESOLV_CONF_STUB;

@@ -25,7 +25,10 @@ extern const char *const resolv_conf_keywords[RESOLV_CONF_KINDS];
 
 struct resolv_conf {
 	enum resolv_conf_kind kind;
-	/* Servers to which unbound may forward. Excludes local ones, which may forward to it in turn. */
+	/*
+	 * Servers to which unbound may forward, including those that an earlier setup disabled. Excludes
+	 * local ones, which may forward to it in turn.
+	 */
 	struct address forwarders[RESOLV_CONF_SERVERS_MAX];
 	unsigned forwarder_count;
 };

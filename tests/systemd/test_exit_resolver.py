@@ -265,6 +265,8 @@ def test_undo_waits_for_queued_mail_and_preserves_later_edits(lab):
 def test_unbound_forwards_beside_a_publisher_if_port_53_is_blocked(lab):
     with lab.network(blocks_port_53=True):
         assert "DANE is on" in lab.set_up_exit()
+        lab.vps.sh("systemctl stop unbound")  # a repeated setup has to find the provider's resolver again
+        lab.set_up_exit_at_a_terminal("y", "DANE is on")
         lab.assert_dane_is_on()
     assert lab.dig(POOL, "SOA", lab.vps.public)
     lab.undo_exit()
@@ -356,6 +358,8 @@ def test_a_link_that_bypasses_the_stub_is_changed_and_restored(lab):
     assert "DANE is on" in lab.set_up_exit()
     lab.assert_dane_is_on()
     vps.sh(f"echo Cache=no >>{RESOLVED_FILE}")
-    lab.undo_exit()
+    output = lab.undo_exit()
+    assert f"Kept {RESOLVED_FILE}" in output and "Restored" not in output
     assert vps.sh(f"readlink {RESOLV_CONF}").strip() == UPLINK
     assert "Cache=no" in vps.read(RESOLVED_FILE)
+    assert "Restored" in vps.sh(f"rm {RESOLVED_FILE}; meshctl undo exit")

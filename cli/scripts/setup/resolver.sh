@@ -11,6 +11,7 @@
 . "$share/name-server.sh"
 
 RESOLVED_FILE=/etc/systemd/resolved.conf.d/meshd.conf
+RESOLVED_UPLINK_FILE=/run/systemd/resolve/resolv.conf
 DHCLIENT_HOOK=/etc/dhcp/dhclient-enter-hooks.d/meshd
 DHCPCD_HOOK=/etc/dhcpcd.enter-hook
 # shellcheck disable=SC2016 # dhcpcd expands it
@@ -43,12 +44,8 @@ needs_all_of_port_53() {
 
 # is_unbound_free: succeeds unless the operator runs unbound or has configured it.
 is_unbound_free() {
-	! has_line "$resolver_journal" unbound || return 0
-	! is_active unbound && can_write "$UNBOUND_FILE" || return
-	for file in "${UNBOUND_FILE%/*}"/*.conf; do
-		[ ! -e "$file" ] || dpkg-query -S "$file" >/dev/null 2>&1 || return
-	done
-	! dpkg --verify unbound 2>/dev/null | grep -q ' /etc/unbound/'
+	has_line "$resolver_journal" unbound || ! is_active unbound || return
+	[ -z "$(find_own_unbound_config)" ]
 }
 
 is_resolv_conf_managed() {
@@ -95,8 +92,10 @@ is_validating() {
 configure_resolved() {
 	journal resolved && write_resolver_file $RESOLVED_FILE "[Resolve]${newline}DNSSEC=yes" &&
 		try_restart systemd-resolved >/dev/null 2>&1 || return
-	[ "$resolv_conf_kind" = uplink ] || return 0
-	is_validating 127.0.0.53 && journal link "$(readlink "$RESOLV_CONF")" &&
+	# $resolv_conf_kind is out of date if this run has reverted an earlier change.
+	link_target=$(readlink "$RESOLV_CONF")
+	[ "${link_target#..}" = $RESOLVED_UPLINK_FILE ] || return 0
+	is_validating 127.0.0.53 && journal link "$link_target" &&
 		ln -sfT "$RESOLVED_STUB_FILE" "$RESOLV_CONF"
 }
 
@@ -119,7 +118,8 @@ restart_and_test_unbound() {
 # start_unbound: recursion fails if port 53 is blocked, and forwarding fails if the provider's resolver strips
 # signatures. Our file comes first, or the package would start unbound on 127.0.0.1.
 start_unbound() {
-	journal unbound && write_unbound_file || return
+	journal unbound || return
+	[ -e "$UNBOUND_FILE" ] || write_unbound_file || return # one that the revert kept is still in use
 	is_installed unbound unbound || (install_packages unbound) 2>&1 || return
 	systemctl enable --quiet unbound 2>/dev/null || return
 	restart_and_test_unbound && return
@@ -133,15 +133,16 @@ disable_dhcp_updates() {
 		write_resolver_file $DHCLIENT_HOOK 'make_resolv_conf() { :; }' || return
 	fi
 	if command -v dhcpcd >/dev/null && [ -z "$(exposed_paths -d $DHCPCD_HOOK)" ]; then
-		add_line $DHCPCD_HOOK "$DHCPCD_LINE"
+		has_line $DHCPCD_HOOK "$DHCPCD_LINE" || add_line $DHCPCD_HOOK "$DHCPCD_LINE"
 	fi
 }
 
 # switch_to_unbound: disables the other servers, since a fallback to one would turn DANE off.
 switch_to_unbound() {
-	switched=$(sed "s/^nameserver[[:blank:]]/$DISABLED&/" "$RESOLV_CONF") || return
+	switched=$(sed "/^nameserver $UNBOUND_ADDRESS\$/d
+		s/^nameserver[[:blank:]]/$DISABLED&/" "$RESOLV_CONF") || return
 	disable_dhcp_updates && journal name-servers &&
-		write_lines "$RESOLV_CONF" "${switched}${newline}nameserver $UNBOUND_ADDRESS"
+		write_lines "$RESOLV_CONF" "${switched:+$switched$newline}nameserver $UNBOUND_ADDRESS"
 }
 
 # configure_unbound: the host uses unbound only once it has passed the test.
@@ -154,9 +155,9 @@ configure_unbound() {
 try_resolver_method() (
 	part=resolver
 	mark_stale resolver || exit
-	trap 'trap "" HUP INT TERM PIPE; revert_resolver; mark_current resolver' EXIT
+	trap 'trap "" HUP INT TERM PIPE; revert_resolver && mark_current resolver' EXIT
 	trap 'exit 1' HUP INT TERM PIPE
-	revert_resolver # an earlier change that is unfinished or no longer works
+	revert_resolver >/dev/null # an earlier change that is unfinished or broken; what stays is reused
 	"configure_$method" && is_validating || exit
 	trap - EXIT
 	mark_current resolver
@@ -206,7 +207,8 @@ change_resolver() {
 	if try_resolver_method; then
 		[ -n "${MESHD_NEW_SERVER:-}" ] || info "DANE is on."
 	else
-		info "DANE is off. DNSSEC validation did not work here, so setup restored the resolver.
+		report_restored_resolver
+		info "DANE is off, because DNSSEC validation did not work here.
 			Check this machine's clock, and ask your provider for a resolver that supports
 			DNSSEC. To try again, run this in a terminal:
 			  meshctl setup exit"

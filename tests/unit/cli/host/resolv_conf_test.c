@@ -68,6 +68,21 @@ static void forwards_only_to_parsed_remote_addresses(void **state)
 	assert_string_equal(address_text(&conf.forwarders[2]).text, "10.0.0.1");
 }
 
+static void forwards_to_servers_that_setup_disabled(void **state)
+{
+	(void)state;
+	struct resolv_conf conf = inspect_file("#meshd: nameserver\t192.0.2.1\n"
+	                                       "#meshd: nameserver $(reboot)\n"
+	                                       "#meshd: \n"
+	                                       "nameserver 127.0.0.153\n",
+	        0644);
+
+	assert_int_equal(conf.forwarder_count, 1);
+	assert_string_equal(address_text(&conf.forwarders[0]).text, "192.0.2.1");
+	assert_int_equal(
+	        kind_of_text("#meshd: nameserver 192.0.2.1\nnameserver 127.0.0.53\n"), RESOLV_CONF_STUB);
+}
+
 static void recognizes_systemd_resolved(void **state)
 {
 	(void)state;
@@ -89,5 +104,5 @@ static void leaves_a_file_that_others_write(void **state)
 	assert_int_equal(kind_of_text("search generated.example\n"), RESOLV_CONF_PLAIN);
 }
 
-UNIT_MAIN(T(forwards_only_to_parsed_remote_addresses), T(recognizes_systemd_resolved),
-        T(leaves_a_file_that_others_write))
+UNIT_MAIN(T(forwards_only_to_parsed_remote_addresses), T(forwards_to_servers_that_setup_disabled),
+        T(recognizes_systemd_resolved), T(leaves_a_file_that_others_write))
