@@ -310,6 +310,7 @@ def test_leaves_another_programs_file_alone(lab):
     assert "Another program manages" in lab.set_up_exit()
     assert lab.vps.read(RESOLV_CONF) == managed and not lab.is_unbound_in_use()
     lab.undo_exit()
+    lab.vps.write(RESOLV_CONF, STOCK)
 
 
 def test_installs_unbound_and_survives_a_failure_of_apt(lab):
