@@ -111,6 +111,18 @@ def test_check_reports_each_test_as_it_ends(server, daemon):
     assert lines[1:3] == ["  tested: your relays", "  tested: name servers and MX hosts"]
 
 
+def test_setup_waits_for_slow_tests_only_if_there_are_domains(server, daemon):
+    def count_polls(domains):
+        slow = {"state": "relaying", "domains": domains, "pending_tests": ["dns"]}
+        daemon.requests.clear()
+        daemon.answer_to("check", slow)
+        daemon.answer_to("status", *[slow] * 22, {**slow, "pending_tests": []})
+        assert "timed out" not in server.ok("next-step")
+        return daemon.calls().count(["status"])
+
+    assert count_polls([]) < 22 < count_polls([{"name": "luz.example"}])
+
+
 def test_dnssec_waits_for_fresh_lookups(server, daemon):
     daemon.answer_to("check-dnssec", {"is_pending": True, "pools": []})
     daemon.answer_to("dnssec", {"is_pending": False, "pools": []})
