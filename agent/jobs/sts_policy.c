@@ -10,6 +10,7 @@
 #include "store/os/process.h"
 
 #define BLANKS " \t\r"
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 enum { HTTP_STATUS_LENGTH = 3 };
 
@@ -103,11 +104,21 @@ static bool keep_first_word(char **value)
 	return next == '\0' || next == '#';
 }
 
-bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max)
+static void drop_final_dot(char *name)
+{
+	char *dot = strrchr(name, '.');
+
+	if (dot != nullptr && dot[1] == '\0')
+		*dot = '\0';
+}
+
+bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max, bool is_at_exit)
 {
 	enum sts_mode mode = STS_MODE_UNKNOWN;
 	bool has_version = false, has_max_age = false, has_room = true, is_well_formed = true;
 
+	if (is_at_exit && strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+		text += strlen(BYTE_ORDER_MARK);
 	for (char *letter = text; *letter != '\0'; letter++)
 		*letter = (char)tolower((unsigned char)*letter);
 	while (text != NULL) {
@@ -115,6 +126,8 @@ bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max)
 		const char *key = strsep(&value, ":");
 		bool is_one_word = value != NULL && keep_first_word(&value);
 
+		if (is_at_exit && is_one_word && strcmp(key, "mx") == 0)
+			drop_final_dot(value);
 		if (begins_with_word(key, "mx")) /* even if it is indented, or lacks the colon */
 			is_well_formed &= strcmp(key, "mx") == 0 && is_one_word && is_pattern(value);
 		if (value == NULL)
@@ -157,9 +170,10 @@ static void read_response(
 	        tls->sts_reason.text);
 	if (!is_ok)
 		return;
-	bool is_well_formed = sts_policy_read(tls, result->output, fetch->hosts_max) && !has_nul;
+	bool is_well_formed =
+	        sts_policy_read(tls, result->output, fetch->hosts_max, fetch->is_at_exit) && !has_nul;
 
-	if (fetch->is_strict && !is_well_formed)
+	if (fetch->is_at_exit && !is_well_formed)
 		tls->sts_mode = STS_MODE_UNKNOWN;
 }
 

@@ -10,15 +10,18 @@
  * Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. The policy is unreadable if `tls`
  * would have more than `hosts_max` hosts. Overwrites `text`. Returns false if an "mx" or "max_age" value is
  * malformed, in which case `tls` has what could be read.
+ *
+ * An exit accepts a byte order mark, and a dot after a host name. An audit doesn't, since other senders may
+ * not.
  */
-bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max);
+bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max, bool is_at_exit);
 
 struct policy_fetch {
 	const char *curl;              /* the program */
 	const struct address *address; /* of the policy host, or nullptr to let curl look it up */
 	unsigned timeout_ms;
 	unsigned hosts_max; /* for sts_policy_read() */
-	bool is_strict;     /* a policy with a malformed value is unreadable */
+	bool is_at_exit;    /* likewise; a policy with a malformed value is then unreadable */
 };
 
 /*

@@ -16,7 +16,7 @@ static bool is_well_formed(const char *lines)
 	char text[200];
 
 	snprintf(text, sizeof text, "version: STSv1\nmode: enforce\nmx: good.test\n%s", lines);
-	bool result = sts_policy_read(&tls, text, TLS_HOSTS_MAX);
+	bool result = sts_policy_read(&tls, text, TLS_HOSTS_MAX, true);
 
 	assert_int_equal(tls.sts_mode, STS_MODE_ENFORCE);
 	assert_non_null(tls_audit_find_host(&tls, "good.test"));
@@ -42,8 +42,9 @@ static void reports_a_value_that_cannot_be_read(void **state)
 {
 	static const char *const ages[] = {"", "-1", "1 week", "1w", "86,400", "\"1\""};
 	static const char *const hosts[] = {"mx:", "mx: 10 a.test", "mx: a.test b.test", "mx: a.test,b.test",
-	        "mx: a.test.", "mx: .a.test", "mx: *", "mx: mx*.a.test", "mx: a.test:25", "mx: a_b.test",
-	        "mx: -a.test", "mx: a.test\rmx: b.test", " mx: a.test", "mx : a.test", "mx a.test"};
+	        "mx: a.test..", "mx: .", "mx: *.", "mx: .a.test", "mx: *", "mx: mx*.a.test", "mx: a.test:25",
+	        "mx: a_b.test", "mx: -a.test", "mx: a.test\rmx: b.test", " mx: a.test", "mx : a.test",
+	        "mx a.test"};
 	char lines[100];
 
 	(void)state;
@@ -60,4 +61,36 @@ static void reports_a_value_that_cannot_be_read(void **state)
 	}
 }
 
-UNIT_MAIN(T(tolerates_what_has_only_one_meaning), T(reports_a_value_that_cannot_be_read))
+static bool enforces_host(const char *policy, const char *host, bool is_at_exit)
+{
+	struct tls_audit tls = {};
+	char text[200];
+
+	snprintf(text, sizeof text, "%s", policy);
+	bool result = sts_policy_read(&tls, text, TLS_HOSTS_MAX, is_at_exit) &&
+	              tls.sts_mode == STS_MODE_ENFORCE && tls_audit_find_host(&tls, host) != nullptr;
+
+	free(tls.hosts);
+	return result;
+}
+
+static void only_an_exit_accepts_a_byte_order_mark_or_a_final_dot(void **state)
+{
+	static const struct {
+		const char *policy, *host;
+	} cases[] = {
+	        {"\xef\xbb\xbfversion: STSv1\r\nmode: enforce\r\nmx: a.test\r\nmax_age: 1", "a.test"},
+	        {"\xef\xbb\xbfmx: a.test\nmx: b.test\nversion: STSv1\nmode: enforce\nmax_age: 1", "a.test"},
+	        {"version: STSv1\nmode: enforce\nmx: a.test\nmx: b.test. \r\nmax_age: 1", "b.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx: *.a.test.", "*.a.test"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		assert_true(enforces_host(cases[i].policy, cases[i].host, true));
+		assert_false(enforces_host(cases[i].policy, cases[i].host, false));
+	}
+}
+
+UNIT_MAIN(T(tolerates_what_has_only_one_meaning), T(reports_a_value_that_cannot_be_read),
+        T(only_an_exit_accepts_a_byte_order_mark_or_a_final_dot))
