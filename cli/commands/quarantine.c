@@ -247,8 +247,13 @@ static enum exit_status read_release(
 	}
 	if (!is_read)
 		return fail_quarantine(cli, errno);
-	if (!quarantine_filter_selects(filter, release->envelope)) /* or it is damaged, or just removed */
+	if (!quarantine_filter_selects(filter, release->envelope)) {
+		if (filter->to[0] != '\0')
+			return fail_as(
+			        ERROR_NOT_FOUND, "", _("there is no copy of %s for %s"), id, filter->to);
+		/* It is damaged, or has just been removed. */
 		return fail_as(ERROR_NOT_FOUND, "", _("no quarantined message matches %s"), id);
+	}
 	int fd = quarantine_open_message(&cli->paths, release->area, id);
 
 	if (fd < 0)
@@ -311,6 +316,8 @@ static enum exit_status run_release(const struct cli *cli, const struct quaranti
 		return fail_release(cli, release, result.message);
 	if (is_attached)
 		print(_("The mail server rejected %s again but accepted it as an attachment.\n"), id);
+	else if (release->area == AREA_RELEASED)
+		print(_("%s was already released. The mail server accepted another copy.\n"), id);
 	else
 		print(_("The mail server accepted %s.\n"), id);
 	return EXIT_OK;
@@ -322,6 +329,9 @@ static enum exit_status release_each(
 	unsigned released = 0;
 	bool is_server_down = false;
 
+	/* Otherwise each attempt would deliver the mail again and leave it in quarantine. */
+	if (!quarantine_is_writable(&cli->paths))
+		return fail_quarantine(cli, errno);
 	for (unsigned i = 0; i < selection.count && !is_server_down; i++) {
 		struct release release = {.message = &selection.messages[i]};
 
@@ -376,10 +386,10 @@ static bool confirm_deletion(const struct cli *cli, struct selection selection)
 		              "%u quarantined messages are selected.\n", held),
 		        held);
 	if (released > 0)
-		print(ngettext("%u released message is selected. Its copy is kept in case it did not "
-		               "arrive.\n",
-		              "%u released messages are selected. Their copies are kept in case they did not "
-		              "arrive.\n",
+		print(ngettext("%u released message is selected. If it did not arrive, this is the only "
+		               "copy.\n",
+		              "%u released messages are selected. If any did not arrive, these are the only "
+		              "copies.\n",
 		              released),
 		        released);
 	return cli_confirm(cli, _("Delete the selected mail permanently, without notifying anyone?"));

@@ -212,6 +212,19 @@ bool quarantine_commit(
 	return false;
 }
 
+bool quarantine_is_writable(const struct paths *paths)
+{
+	const struct path directories[] = {path_in(paths, "", ""), message_path(paths, AREA_HELD, ""),
+	        envelope_path(paths, AREA_HELD, ""), message_path(paths, AREA_RELEASED, ""),
+	        envelope_path(paths, AREA_RELEASED, "")};
+
+	for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
+		if (access(directories[i].text, R_OK | W_OK) != 0 && errno != ENOENT)
+			return false;
+	}
+	return true;
+}
+
 /* Links a message into AREA_RELEASED, unless it is already there. */
 static bool link_released(const struct paths *paths, const char *id)
 {

@@ -94,6 +94,9 @@ void quarantine_discard_spool(const struct paths *paths, const char *id);
 [[nodiscard]] bool quarantine_commit(
         const struct paths *paths, int spool_fd, const char *spool_id, struct quarantine_envelope envelope);
 
+/* Returns false, with errno set, if a directory that a release must change cannot be written. */
+[[nodiscard]] bool quarantine_is_writable(const struct paths *paths);
+
 /*
  * Keeps a copy of a message for the recipient in `record`, which has just been released to the server. On
  * success the copy is on disk, and the caller may remove that recipient from AREA_HELD.

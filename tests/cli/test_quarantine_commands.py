@@ -263,6 +263,23 @@ def test_unreadable_quarantine_is_not_empty(server, quarantine, unreadable):
     assert (quarantine / "new" / WHOLE["id"]).read_text(encoding="utf-8") == MESSAGE
 
 
+@pytest.mark.parametrize("folder", ["", "new", "envelopes", "released", "released-envelopes"])
+def test_release_sends_nothing_that_it_cannot_record(server, quarantine, monkeypatch, folder):
+    ingress = server.prefix / "meshd-ingress"
+    ingress.write_text("#!/bin/sh\n")
+    ingress.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{server.prefix}:{os.environ['PATH']}")
+    (quarantine / folder).mkdir(exist_ok=True)
+    if os.geteuid() == 0:
+        server.prefix.chmod(0o755)
+        for each in {quarantine.parent, *quarantine.parent.rglob("*")} - {quarantine / folder}:
+            os.chown(each, 65534, 65534)
+    (quarantine / folder).chmod(0o555)
+    output = server.fails("quarantine", "release", "--all")
+    (quarantine / folder).chmod(0o700)
+    assert "chown -hR meshd-ingress" in output and "accepted" not in output
+
+
 def test_missing_quarantine_is_empty(server):
     (server.prefix / "var/lib/meshd-ingress" / NET).mkdir(parents=True)
     assert server.ok("quarantine", "list") == "The quarantine is empty.\n"

@@ -42,7 +42,8 @@ def test_release_by_id_sends_it_again(home, server, quarantine, release_new):
     server.replies = {"RCPT TO:<luz@": "552 5.2.2 Full"}
     assert f"cannot send {released} again: 552 5.2.2" in quarantine("release", released).stdout
     server.replies = {}
-    assert quarantine("release", released[-8:]).returncode == 0
+    again = quarantine("release", released[-8:])
+    assert again.returncode == 0 and f"{released} was already released" in again.stdout
     first, second = (dialogue.messages[0] for dialogue in server.deliveries)
     assert first == second and b"Subject: wanted" in second
     assert copies() == [released] and not home.quarantine()
@@ -77,6 +78,7 @@ def test_one_recipient_can_get_it_again_while_another_waits(home, server, quaran
     server.dialogues.clear()
     for user in "aba":
         assert quarantine("release", entry["id"], "--to", f"{user}@luz.test").returncode == 0
+    assert "for typo@luz.test" in quarantine("release", entry["id"], "--to", "typo@luz.test").stdout
     recipients = [line for seen in server.deliveries for line in seen.commands if line.startswith("RCPT")]
     assert recipients == [f"RCPT TO:<{user}@luz.test>" for user in "aba"]
     assert home.quarantine()[0]["recipients"] == ["waits@luz.test"]
@@ -86,7 +88,7 @@ def test_message_stays_in_quarantine_if_no_copy_can_be_kept(home, server, quaran
     server.replies = SPAM
     home.connect().send()
     server.replies = {}
-    (rig.STATE / "quarantine/released").touch()
+    (rig.STATE / "quarantine/released").symlink_to("missing")
     assert "a copy cannot be kept" in quarantine("release", "--all").stdout
     assert home.quarantine()[0]["content"].endswith(b"Subject: x\n\nx\n")
 
