@@ -18,6 +18,7 @@ static int compare_ids(const void *a, const void *b)
 static void compute_id(const struct attempt *attempt, enum deferral_kind kind, uint8_t id[MESSAGE_ID_SIZE])
 {
 	const struct envelope *envelope = attempt->envelope;
+	const char *queue_id = envelope->origin.queue_id;
 	crypto_generichash_state hash;
 
 	crypto_generichash_init(&hash, attempt->relay, KEY_SIZE, MESSAGE_ID_SIZE);
@@ -25,6 +26,7 @@ static void compute_id(const struct attempt *attempt, enum deferral_kind kind, u
 	crypto_generichash_update(&hash, (const uint8_t *)&envelope->size, sizeof envelope->size);
 	crypto_generichash_update(&hash, (const uint8_t *)envelope->sender, strlen(envelope->sender) + 1);
 	crypto_generichash_update(&hash, (const uint8_t *)attempt->recipient, strlen(attempt->recipient) + 1);
+	crypto_generichash_update(&hash, (const uint8_t *)queue_id, strlen(queue_id) + 1);
 	crypto_generichash_update(&hash, envelope->origin.address.bytes, envelope->origin.address.length);
 	crypto_generichash_final(&hash, id, MESSAGE_ID_SIZE);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Recognizes the retries of queued messages that the ingress has deferred (SPEC 9.6, 9.7). A message is known
- * by its envelope, since a deferral at RCPT shows nothing else. The table is not persisted.
+ * by its envelope and the relay's queue ID, since a deferral at RCPT shows nothing else. The table is not
+ * persisted.
  *
  * Mail for a full mailbox must leave the relay's queue before it expires there, however long the outage was
  * and however often the ingress restarts. Its wait is therefore measured from the date in the relay's

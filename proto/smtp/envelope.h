@@ -30,7 +30,7 @@ struct origin {
 	char helo[HELO_SIZE];   /* the client's HELO name, if it passed helo_is_safe(); otherwise "" */
 	bool is_live;      /* the client is waiting for our reply; false for mail from the relay's queue */
 	bool has_used_tls; /* known only if `is_live` */
-	char queue_id[QUEUE_IDENT_SIZE]; /* the relay's queue ID, sent only to the rescue server; or "" */
+	char queue_id[QUEUE_IDENT_SIZE]; /* the relay's queue ID; "" if unknown */
 };
 
 /* An address without brackets or source route. */

@@ -75,6 +75,16 @@ def test_is_quarantined_on_the_fourteenth_day(home, server, build, body, days_le
     assert home.quarantine()[0]["content"].endswith(b"\n\nx\n")
 
 
+def test_messages_with_the_same_envelope_wait_separately(home, server):
+    """Daily reports can have the same sender, client and size. SPEC 9.6"""
+    server.replies = {AT_RCPT: OVER_QUOTA}
+    for _ in range(2):
+        replies = [home.connect().send(queued(days), to=MARTA, queue_id=f"Q{days}") for days in (1, 2, 25)]
+    assert [reply[:3] for reply in replies] == ["452", "452", "250"]
+    [entry] = home.quarantine()
+    assert b"Subject: 25 days" in entry["content"]
+
+
 def test_other_recipients_get_the_message_at_once(home, server):
     server.replies = {AT_RCPT: OVER_QUOTA}
     session = home.connect()

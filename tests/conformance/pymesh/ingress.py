@@ -32,7 +32,7 @@ def _is_canary(recipient):
 class Ingress(smtp.Server):
     """One connection from a relay."""
 
-    EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO")
+    EXTENSIONS = (*smtp.Server.EXTENSIONS, "XFORWARD ADDR HELO IDENT")
 
     def __init__(self, connection, home):
         super().__init__(connection, home.host_name)

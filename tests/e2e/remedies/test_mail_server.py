@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Failures in a mail server that still responds. A single `meshctl check` detects each failure or fix."""
 
+import json
 import re
 
 import pytest
@@ -211,6 +212,14 @@ def copies_in(luz, user, subject):
     return sum(each.user == user and f"\nSubject: {subject}\n" in each.text for each in mailbox_messages(luz))
 
 
+def dated_after_retry(community):
+    """Has ana retry, and counts the deferrals for a full mailbox at which luz read the message's date."""
+    community.run("ana", f"meshctl queue flush {LUZ}")
+    log = community["luz"].sh(f"cat /var/lib/meshd-ingress/{NET}/messages.log")
+    records = [json.loads(line) for line in log.splitlines()]
+    return sum(each["cause"] == "mailbox-full" and bool(each.get("queued_time")) for each in records)
+
+
 @pytest.mark.remedy("mailbox_full")
 def test_queued_mail_waits_for_a_mailbox_over_its_dovecot_quota(community, luz, dovecot):
     """SPEC 9.6"""
@@ -218,6 +227,7 @@ def test_queued_mail_waits_for_a_mailbox_over_its_dovecot_quota(community, luz, 
     queue_during_outage(community, *[(MARTA, "waiting")] * 5, (f"pepe@{LUZ}", "other"))
     wait_until("five wait", lambda: community.queue("ana").count("mailbox is full") == 5, SECONDS)
     wait_until("pepe has his mail", lambda: copies_in(luz, "pepe", "other"), SECONDS)
+    wait_until("the date of each is known", lambda: dated_after_retry(community) == 5, SECONDS, interval=2)
     finding = check(community, "luz", WARNING, "mailbox_full")
     assert MARTA in luz.sh("meshctl status", check=False) and not community.quarantine("luz")
     dovecot.make_room()
