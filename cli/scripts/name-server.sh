@@ -30,23 +30,6 @@ as_server() {
 	as_user "$account" "$@"
 }
 
-# exposed_paths TYPES PATHS...: prints each path that leads to or through something that an account other than
-# root can write, or a link that it made. TYPES is what counts besides links and special files, as in
-# `ls -l`: "d" for directories, "-" for files. An argument may hold several paths, one per line.
-#
-# Even root's group counts, since an ACL that lets another account write shows up in the group's bits. A path
-# is also printed if it is relative, or if namei prints nothing for it.
-exposed_paths() (
-	types=$1
-	shift
-	printf '%s\n' "$@" | grep -a . | while IFS= read -r path; do
-		namei -l -- "$path" 2>/dev/null | awk -v counted="^[${types}lpcb]" '
-			NR == 1 { is_traced = /^f: \// }
-			$0 ~ counted && ($2 != "root" || /^[^l](....|.......)w/) { is_exposed = 1 }
-			END { exit !is_traced || is_exposed }' || printf '%s\n' "$path"
-	done
-)
-
 # require_protected_config PATHS: exits if another account can replace a file that root edits, or write to
 # one that root parses. PATHS are more files to edit, one per line.
 require_protected_config() {

@@ -28,6 +28,7 @@ STUBS = {
     "postconf": '[ "$2" != "$failing_parameter" ] && { cat "postconf.$2" || :; }',
     "date": "echo $(($(cat clock) + 1000)) | tee clock.new; mv clock.new clock",  # waits time out immediately
     "exim4": 'echo "domainlist local_domains = $(cat local_domains)"',
+    "setpriv": 'while [ "$1" != timeout ]; do shift; done; exec "$@"',
     "hostname": "echo box.luz.example",
     "meshd": "cat answer.mx",
     "meshctl": 'echo "$*" >>requests; [ "$3" = explain ] || cat "answer.$4"',
@@ -390,7 +391,8 @@ def test_names_domains_that_were_not_added_before_the_settings(setup, server):
 def test_says_so_if_it_cannot_list_the_domains(setup, server):
     setup.write(**{"postconf.mydestination": "proxy:mysql:/etc/postfix/domains.cf"})
     output = setup.run("--server", server)
-    assert "cannot list your server's domains" in output and "  meshctl domain add DOMAIN...\n" in output
+    assert "cannot list all of your server's domains" in output
+    assert "  meshctl domain add DOMAIN...\n" in output
 
 
 def test_containers_get_a_rule_if_the_firewall_needs_one(setup):

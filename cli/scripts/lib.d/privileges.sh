@@ -72,3 +72,45 @@ json_as_meshd() (
 	json_status=$?
 	printf %s "${json:+$json$newline}" | printable | sed 's/\\[^"]/?/g' && exit $json_status
 )
+
+# exposed_paths TYPES PATHS...: prints each path that leads to or through something that an account other than
+# root can write, or a link that it made. TYPES is what counts besides links and special files, as in
+# `ls -l`: "d" for directories, "-" for files. An argument may hold several paths, one per line.
+#
+# Even root's group counts, since an ACL that lets another account write shows up in the group's bits. A path
+# is also printed if it is relative, or if namei prints nothing for it.
+exposed_paths() (
+	types=$1
+	shift
+	printf '%s\n' "$@" | grep -a . | while IFS= read -r path; do
+		namei -l -- "$path" 2>/dev/null | awk -v counted="^[${types}lpcb]" '
+			NR == 1 { is_traced = /^f: \// }
+			$0 ~ counted && ($2 != "root" || /^[^l](....|.......)w/) { is_exposed = 1 }
+			END { exit !is_traced || is_exposed }' || printf '%s\n' "$path"
+	done
+)
+
+# read_for USER PATH PROGRAM [ARGUMENT...]: runs PROGRAM, which reads a file or table that USER's server
+# names, as USER and for a limited time. Postfix opens tables as root, so a path that only root can change
+# need not be readable by USER.
+read_for() (
+	user=$1 path=$2
+	shift 2
+	as_user "$user" timeout 5 "$@" && exit
+	[ -z "$(exposed_paths -d "$path" "$path.db" "$path.lmdb" "$path.cdb")" ] && timeout 5 "$@" </dev/null
+)
+
+# read_server_file USER PATH
+read_server_file() {
+	read_for "$1" "$2" head -c 16M -- "$2"
+}
+
+# read_postfix_table TABLE: prints the entries in a table of the system Postfix, or the text of a file.
+# Fails if the table cannot be listed.
+read_postfix_table() (
+	owner=$(postconf -hx mail_owner) table=${1#proxy:}
+	case $table in
+	/* | texthash:*) read_server_file "$owner" "${table#texthash:}" ;;
+	*) read_for "$owner" "${table#*:}" postmap -s "$table" ;;
+	esac
+)

@@ -10,6 +10,7 @@
 
 WAIT_TRIES=150 # polling attempts, 0.2 s apart
 BEST_MX_TRANSPORT='smtp:[127.0.0.1]:27' # see instance/master.cf
+UNLISTED=unlisted! # in a list of domains, stands for those that cannot be listed
 
 # The choices for $chosen_server in the container image, where the server cannot be detected.
 CONTAINER_SERVERS='mailcow docker-mailserver Mailu container'
@@ -154,41 +155,63 @@ is_proxy_allowed() {
 
 # --- Suggested defaults ---
 
-# postfix_domains PARAMETER...: prints the domains in these parameters of the system Postfix, expanding files
-# and tables where possible.
-postfix_domains() (
+# postfix_lists PARAMETER...: prints the entries in these parameters of the system Postfix, expanding files
+# and tables. Prints $UNLISTED for each one that cannot be expanded.
+postfix_lists() (
 	set -f
 	has_word 'Postfix YunoHost' "$server" && ! in_image || exit 0
 	for item in $(postconf -hx "$@" 2>/dev/null | tr , ' '); do
 		case $item in
-		/*) sed 's/#.*//' "$item" ;;
-		texthash:*) awk '{ print $1 }' "${item#*:}" ;;
-		*:*) postmap -s "${item#proxy:}" | cut -f 1 ;;
+		/*) { read_postfix_table "$item" || echo "$newline$UNLISTED"; } | sed 's/#.*//' ;;
+		*:*) { read_postfix_table "$item" || echo "$newline$UNLISTED"; } | first_words ;;
 		*) echo "$item" ;;
 		esac 2>/dev/null
-	done | domain_names
+		echo # a file may lack its last line break
+	done
 )
 
-exim_local_domains() {
-	"$(command -v exim4 || echo exim)" -bP +local_domains 2>/dev/null | sed 's/^[^=]*=//; s/; */;/g'
+postfix_domains() {
+	postfix_lists "$@" | domain_names
 }
 
-# exim_domains: prints the domains in Exim's local_domains, expanding files and directories.
-exim_domains() (
+first_words() {
+	awk '{ sub(/[#:].*/, ""); print $1 }'
+}
+
+exim_setting() {
+	"$(command -v exim4 || echo exim)" -bP "$1" 2>/dev/null | sed 's/^[^=]*= *//; s/; */;/g'
+}
+
+# exim_lists: like postfix_lists, for Exim's local_domains.
+exim_lists() (
 	set -f
 	[ "$server" = Exim ] && ! in_image || exit 0
-	for item in $(exim_local_domains | tr : ' '); do
+	owner=$(exim_setting exim_user) items=$(exim_setting +local_domains | tr : ' ')
+	for item in ${items:-$UNLISTED}; do
+		path=${item#*;}
 		case $item in
-		dsearch*';'/*) ls -- "${item#*;}" ;;
-		/* | *lsearch*';'/*) sed 's/[#:].*//' "${item#*;}" | awk '{ print $1 }' ;;
+		dsearch*';'/*) read_for "$owner" "$path" ls -- "$path" ;;
+		/* | *lsearch*';'/*) read_server_file "$owner" "$path" ;;
+		*';'* | [+*^]* | *'$'*) false ;; # a database, another list, a pattern or an expansion
 		*) echo "$item" ;;
-		esac 2>/dev/null
-	done | domain_names
+		esac 2>/dev/null || echo "$newline$UNLISTED"
+		echo
+	done | first_words
 )
+
+hosted_lists() {
+	postfix_lists mydestination virtual_mailbox_domains virtual_alias_domains
+	exim_lists
+}
+
+# can_list_domains: succeeds if hosted_lists has every domain of $server.
+can_list_domains() {
+	has_word 'Postfix YunoHost Exim' "$server" && ! in_image && ! hosted_lists | grep -qaFx "$UNLISTED"
+}
 
 # domain_names <TEXT: prints each word that is a domain once, in lower case.
 domain_names() {
-	tr -s ", \r$tab" '\n' | tr '[:upper:]' '[:lower:]' | grep -Ex '[a-z0-9][a-z0-9-]*([.][a-z0-9-]+)+' |
+	tr -s ", \r$tab" '\n' | tr '[:upper:]' '[:lower:]' | grep -aEx '[a-z0-9][a-z0-9-]*([.][a-z0-9-]+)+' |
 		grep -v '^localhost[.]' | sort -u
 }
 
@@ -239,10 +262,7 @@ has_mx() {
 # missing_domains: prints the public domains that $server hosts and that have not been added, as far as its
 # configuration can be listed. The machine's own name counts only if it has an MX record.
 missing_domains() {
-	for candidate in $({
-		postfix_domains mydestination virtual_mailbox_domains virtual_alias_domains
-		exim_domains
-	} | public_names | unclaimed); do
+	for candidate in $(hosted_lists | domain_names | public_names | unclaimed); do
 		if ! is_host_name "$candidate" || has_mx "$candidate"; then echo "$candidate"; fi
 	done
 }
