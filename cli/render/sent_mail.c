@@ -144,13 +144,12 @@ static void print_signing_step(FILE *out, const json_t *view)
 	          "through your exit, so strict receivers discard them."));
 	if (field_equals(field_object(dkim, "ordinary"), "state", "unsigned"))
 		print_wrapped(out, 0,
-		        _("Your other mail is unsigned too, so first set up DKIM signing on your mail "
-		          "server, "
-		          "for example with OpenDKIM or rspamd, and publish the key."));
-	if (field_equals(view, "mta", "exim"))
+		        _("Your other mail is unsigned too, so set up a signer. For the commands, see "
+		          "\"Sign your mail\" in the guide doc/how-to/outbound.md."));
+	else if (field_equals(view, "mta", "exim"))
 		print_wrapped(out, 0,
-		        _("This mail has no envelope sender, so make Exim choose the domain by the From "
-		          "header. Set this macro and restart Exim:\n"
+		        _("Exim's bounces come from the name in /etc/mailname, so publish your DKIM key for "
+		          "that name too. Then change this macro and restart Exim:\n"
 		          "  DKIM_DOMAIN = ${lc:${domain:$h_from:}}"));
 	else if (field_equals(view, "mta", "postfix"))
 		print_wrapped(out, 0,

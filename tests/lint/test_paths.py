@@ -21,7 +21,7 @@ PORTABLE = re.compile(
     | /usr(/local)?/s?bin  # parts of PATH
     | /usr/bin/logger | /etc/ssl/mail/.*  # examples
     | /opt/postfix/.*  # inside mailcow's container
-    | /etc/exim4/exim4.conf.template  # in a sentence about Debian
+    | /etc/(exim4/exim4.conf.template|mailname)  # in sentences about Debian
     """,
     re.VERBOSE,
 )
