@@ -95,9 +95,8 @@ static void print_missing_records(FILE *out, const json_t *records)
 		if (is_first) {
 			fputc('\n', out);
 			print_wrapped(out, 0,
-			        _("Still missing: DNS records for your exit's name. Until you publish them, "
-			          "strict receivers may discard your bounces and auto-replies that are not "
-			          "signed with DKIM:"));
+			        _("Still missing: DNS records for your exit's name. Without them, strict "
+			          "receivers may discard unsigned bounces and auto-replies:"));
 		}
 		is_first = false;
 		print_record(out, record);

@@ -178,7 +178,7 @@ def test_sends_outbound_message(story):
 def test_both_are_healthy_within_the_limits(story):
     commands, questions, words = story.effort()
     print(f"{commands} commands, {questions} questions, {words} words")
-    assert commands <= 8 and questions <= 7 and words <= 870
+    assert commands <= 8 and questions <= 7 and words <= 830
     assert "setup outbound" not in story.wait_until_green("home", "mail is arriving", "meshctl check")
     story.wait_until_green("vps", "relaying for friends")
 
