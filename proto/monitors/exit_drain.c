@@ -66,7 +66,7 @@ static enum drain_state judge(
 	if (now_s - drain->retired_s >= DRAIN_MAX_S || settings_blocked(ctx->settings, drain->key) != nullptr)
 		return DRAIN_DONE;
 	if (report == nullptr || peers_up(inputs->peers, drain->key) == nullptr)
-		return DRAIN_UNKNOWN;
+		return drain->done_ms != 0 ? DRAIN_DONE : DRAIN_UNKNOWN;
 	if (report->stuck > 0 || now_s - min_ms(inputs->sent_s, drain->retired_s) < REPORT_DELAY_S)
 		return DRAIN_QUEUED;
 	return DRAIN_DONE;
@@ -94,8 +94,15 @@ bool exit_drains_run(struct exit_drains *drains, struct context *ctx, const stru
 
 		has_changed |= state != drain->state;
 		drain->state = state;
-		/* Until then, we may not have heard of the last message from the ingress either. */
-		if (state == DRAIN_DONE && now_s - drain->retired_s >= REPORT_DELAY_S) {
+		/*
+		 * Mail may yet turn up: a listing can miss a message, a restarted exit has listed none, and
+		 * the ingress may not have told us of the last one.
+		 */
+		if (state != DRAIN_DONE) {
+			drain->done_ms = 0;
+		} else if (drain->done_ms == 0) {
+			drain->done_ms = max_ms(ctx->now.mono_ms, 1);
+		} else if (ctx->now.mono_ms - drain->done_ms >= REPORT_DELAY_S * 1000L) {
 			persist_delete(ctx, PERSIST_EXIT_DRAIN, bytes_of(drain->key, KEY_SIZE));
 			*drain = drains->list[--drains->count];
 		}

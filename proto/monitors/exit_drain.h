@@ -29,6 +29,7 @@ struct exit_drain {
 	struct address address;
 	int64_t retired_s;      /* when we stopped using it (Unix time); 0 while it is in use */
 	enum drain_state state; /* not stored */
+	int64_t done_ms;        /* since when it has been DRAIN_DONE (monotonic), or 0; not stored */
 };
 
 /* The exits in use, and those that may not have drained yet. Zero-initialize before use. */

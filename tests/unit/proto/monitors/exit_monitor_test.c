@@ -134,6 +134,22 @@ static void dropped_exit_stays_in_spf_until_its_queue_is_empty(void **state)
 	assert_advice_to_remove();
 }
 
+/* SPEC 9.11: an exit reports an empty queue until its first listing, and a listing can miss a message. */
+static void one_empty_report_does_not_end_the_wait(void **state)
+{
+	(void)state;
+	use_exit(false);
+	queue_at_exit(1);
+	stop_using_exit();
+	cluster_run(10L * MINUTE);
+	queue_at_exit(0);
+	queue_at_exit(1);
+	cluster_run(10L * MINUTE);
+	assert_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
+	queue_at_exit(0);
+	assert_advice_to_remove();
+}
+
 /* SPEC 9.11 */
 static void empty_report_says_nothing_about_a_message_just_sent(void **state)
 {
@@ -290,6 +306,7 @@ UNIT_MAIN(CLUSTER_TEST(ninth_relay_can_become_an_exit_and_displaces_the_predicte
         STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
         STOPPED_CLUSTER_TEST(term_that_is_older_than_the_exits_claim_stays),
         STOPPED_CLUSTER_TEST(dropped_exit_stays_in_spf_until_its_queue_is_empty),
+        STOPPED_CLUSTER_TEST(one_empty_report_does_not_end_the_wait),
         STOPPED_CLUSTER_TEST(empty_report_says_nothing_about_a_message_just_sent),
         STOPPED_CLUSTER_TEST(dropped_exit_that_cannot_be_asked_may_hold_mail_for_five_days),
         STOPPED_CLUSTER_TEST(dropped_exit_cannot_keep_its_pass_by_reporting_mail),
