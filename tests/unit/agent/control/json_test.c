@@ -629,6 +629,29 @@ static void only_lasting_policy_deferrals_and_held_mail_raise_an_alert(void **st
 	cluster_assert_finding(cluster_warning(LUZ, FINDING_OUTBOUND_DELAYED), "outbound_delayed/held");
 }
 
+/* A postmaster may forward the alert to the receiver that defers our mail, where it outlasts that mail. */
+static void a_deferred_alert_about_delayed_mail_raises_no_other(void **state)
+{
+	struct queue_stats *stuck = &exit_world.stuck;
+
+	(void)state;
+	set_up_outbound();
+	*stuck = (struct queue_stats){.domain = "luz.test", .count = 1, .oldest_s = 1, .policy_count = 1};
+	stuck->policy_oldest_s = (uint32_t)(cluster.now.wall_ms / 1000) - 4 * 3600;
+	cluster_raise_alert(LUZ, FINDING_OUTBOUND_DELAYED);
+
+	stuck->oldest_s = stuck->policy_oldest_s = (uint32_t)(cluster.now.wall_ms / 1000);
+	cluster_run(1800);
+	assert_int_equal(cluster_view(LUZ).warning_count, 0);
+	cluster_run(4 * 3600);
+	cluster_assert_finding(cluster_warning(LUZ, FINDING_OUTBOUND_DELAYED), "outbound_delayed");
+
+	*stuck = (struct queue_stats){};
+	cluster_run(1800);
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_RAISED], 1);
+	assert_int_equal(cluster.nodes[LUZ].events[EVENT_ALERT_CLEARED], 0);
+}
+
 static void one_working_exit_is_enough(void **state)
 {
 	struct settings *luz = &cluster.nodes[LUZ].settings;
@@ -682,6 +705,7 @@ UNIT_MAIN(CLUSTER_TEST(exit_report_can_override_probe_result),
         CLUSTER_TEST(outbound_alerts_are_resolved_only_by_new_evidence),
         CLUSTER_TEST(outbound_fails_if_any_component_fails), CLUSTER_TEST(one_working_exit_is_enough),
         CLUSTER_TEST(only_lasting_policy_deferrals_and_held_mail_raise_an_alert),
+        CLUSTER_TEST(a_deferred_alert_about_delayed_mail_raises_no_other),
         CLUSTER_TEST(probes_exit_rarely_but_immediately_after_a_change), CLUSTER_TEST(status_of_healthy_home),
         CLUSTER_TEST(status_includes_details_of_each_problem),
         CLUSTER_TEST(relay_that_is_down_is_broken_although_its_last_canary_arrived),
