@@ -134,17 +134,24 @@ void dependents_print_local_impact(const struct dependents *dependents, const ch
 		        name);
 }
 
-void print_exit_removal(const struct settings *settings, const struct friend *friend)
+void print_exit_removal(const struct settings *settings, const struct friend *friend, bool is_blocked)
 {
 	for (unsigned i = 0; i < settings->exit_count; i++) {
-		if (strcmp(settings->exits[i].text, friend->name) == 0)
-			print(_("%s was one of your exits. Remove its address from your SPF records, or\n"
+		if (strcmp(settings->exits[i].text, friend->name) != 0)
+			continue;
+		if (is_blocked)
+			print(_("%s was one of your exits. Remove its address from your SPF records now, or\n"
 			        "whoever has that address can send mail in your name. To see the address, "
 			        "run:\n"
-			        "  meshctl check\n"
-			        "Up to five days' mail may still be queued there, and can bounce if you "
-			        "remove it\n"
-			        "now. If you still trust this exit, wait that long.\n"),
+			        "  meshctl check\n"),
+			        friend->name);
+		else
+			print(_("%s was one of your exits, and up to five days' mail may still be there.\n"
+			        "Keep its address in your SPF records that long, unless you no longer "
+			        "trust it.\n"
+			        "Then remove the address, or whoever has it can send mail in your name.\n"
+			        "To see the address, run:\n"
+			        "  meshctl check\n"),
 			        friend->name);
 	}
 }
@@ -204,7 +211,7 @@ enum exit_status friend_removal_save(struct edit *edit, const struct friend *fri
 	}
 	if (had_quota)
 		print(_("Removed the queue_quota for %s.\n"), friend->name);
-	print_exit_removal(settings, friend);
+	print_exit_removal(settings, friend, line == NULL);
 	return EXIT_OK;
 }
 

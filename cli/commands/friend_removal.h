@@ -31,15 +31,15 @@ void dependents_print_local_impact(const struct dependents *dependents, const ch
 
 /*
  * Removes the friend's static routes and queue quota. Replaces its entry in `friends` with `line`, or deletes
- * the entry if `line` is NULL. Saves the files and prints what was removed.
+ * the entry if `line` is NULL, for a blocked friend. Saves the files and prints what was removed.
  */
 enum exit_status friend_removal_save(struct edit *edit, const struct friend *friend, const char *line);
 
 /* Tests whether the VPN link to this former friend is no longer needed. Works even if meshd is down. */
 bool friend_removal_is_over(const struct cli *cli, const struct former_friend *former);
 
-/* If `friend` was one of our exits, prints a reminder to update SPF. `settings` must predate the removal. */
-void print_exit_removal(const struct settings *settings, const struct friend *friend);
+/* If `friend` was one of our exits, prints when to update SPF. `settings` must predate the removal. */
+void print_exit_removal(const struct settings *settings, const struct friend *friend, bool is_blocked);
 
 /* If a local domain may have an MTA-STS policy, prints a reminder to take the relay `name` out of it. */
 void print_mta_sts_removal(const struct edit *edit, const char *name);

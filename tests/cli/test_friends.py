@@ -56,6 +56,17 @@ def test_a_relay_asks_for_consent_only_if_it_has_mail(server, key_line_of, domai
         assert ("[y/N]" in terminal.read_until("is now your friend")) == bool(domains)
 
 
+@pytest.mark.parametrize(
+    "command, may_wait", [("friend deny", True), ("friend remove", True), ("block", False)]
+)
+def test_only_a_blocked_exit_has_to_leave_spf_at_once(server, key_line_of, command, may_wait):
+    server.ok("friend", "add", "--allow", key_line_of("ana"))
+    server.append("meshd.conf", "exit ana\n")
+    output = server.ok(*command.split(), "ana")
+    assert ("Keep its address in your SPF records" in output) == may_wait
+    assert ("Remove its address from your SPF records" in output) != may_wait
+
+
 def test_consent_changes_only_on_request(server, key_line_of):
     def is_allowed():
         return json.loads(server.ok("--json", "friend", "list"))["friends"][0]["is_allowed"]

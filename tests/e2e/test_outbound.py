@@ -706,7 +706,7 @@ def test_a_containers_postfix_sends(community, luz, container, suite):
 
 
 def test_dropping_an_exit_mentions_spf(community, luz):
-    assert "Remove its address from your SPF records" in luz.sh("meshctl friend deny vps")
+    assert "Keep its address in your SPF records" in luz.sh("meshctl friend deny vps")
     assert "Remove its address from your SPF records" in luz.sh("meshctl block vps")
 
 
