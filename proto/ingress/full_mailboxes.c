@@ -48,11 +48,12 @@ void full_mailboxes_remove(struct full_mailboxes *mailboxes, const char *recipie
 /* Appends `address` to a list. One that does not fit is left out, since a part could name another mailbox. */
 static void append_name(struct reason *names, const char *address)
 {
-	size_t length = strlen(names->text);
-	const char *separator = length > 0 ? ", " : "";
+	struct reason longer = {};
+	const char *separator = names->text[0] != '\0' ? ", " : "";
+	int length = snprintf(longer.text, sizeof longer.text, "%s%s%s", names->text, separator, address);
 
-	if (length + strlen(separator) + strlen(address) < sizeof names->text)
-		snprintf(names->text + length, sizeof names->text - length, "%s%s", separator, address);
+	if (length < (int)sizeof longer.text)
+		*names = longer;
 }
 
 unsigned full_mailboxes_list(const struct full_mailboxes *mailboxes, int64_t now_s, struct reason *names)
