@@ -73,7 +73,8 @@ static const struct sample requests[] = {
                 "{'probe_hosts':[],'key':" KEY ",'routes':[{'domain':'a.test','state':'on-hold'," HOP(
                         "null", "0", "") ",'size_limit':9}]}\n"},
         {JOB_ALERT, "{'subjects':['a\\'b\\\\'],'kind':'resolved','wants_local_copy':true,'is_offline':true,"
-                    "'is_reminder':false,'sender_domain':''}\n"},
+                    "'is_reminder':false,'sender_domain':'',"
+                    "'offline.from_s':1,'offline.until_s':2,'offline.outages':1}\n"},
         {JOB_MTA_PROBE, "{}\n"},
 };
 
