@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can switch accounts")
+pytestmark = pytest.mark.sandbox(seconds=10)  # only root can switch accounts
 
 FILES = [("Postfix", ""), ("Postfix", "texthash:"), ("Postfix", "hash:"), ("Exim", ""), ("Exim", "lsearch;")]
 

@@ -103,9 +103,9 @@ static void a_complete_list_admits_only_spellings_of_its_names(void **state)
 {
 	static const char both[] = "luz.test#delimiters=+\nluz.test#complete\n";
 	static const char *const known[] = {"\"marta\"", "\"marta+a b\"", "marta+ñ", "marta+\xff", "marta+#",
-	        "marta+" PIN, "gauß", "gauß+x"};
+	        ("marta+" PIN), "gauß", "gauß+x"};
 	static const char *const unknown[] = {"ñ1x1", "martañ", "marta.ñ", "\"pepe\"", "\"marta x\"", "#ops",
-	        "#complete", "\"\"", "\xff", "x" PIN};
+	        "#complete", "\"\"", "\xff", ("x" PIN)};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(known); i++)
