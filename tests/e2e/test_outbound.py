@@ -685,8 +685,8 @@ SUITES = {
 def test_a_containers_postfix_sends(community, luz, container, suite):
     names, parameters = SUITES[suite]
     output = luz.sh(f"{SETUP} --server {suite}")
-    # The first block ends the steps for other domains, which setup cannot list in a container.
-    _, *blocks = outbound_setup.printed_blocks(output.partition("3. Once mail is arriving")[2])
+    # The settings follow the steps for other domains, which setup cannot list in a container.
+    blocks = outbound_setup.printed_blocks(output.partition("3. Once mail is arriving")[2])
     *firewall, (_, settings), (_, restart), _ = [each for each in blocks if "chmod" not in each[1][0]]
     assert bool(firewall) == (suite == "docker-mailserver"), "one firewall rule should cover all suites"
     for _, commands in firewall:
