@@ -68,6 +68,7 @@ class Dovecot:
         self._machine, self._domain = machine, domain
         self._is_2_3 = machine.sh("dovecot --version").startswith("2.3")
         machine.write("/etc/dovecot/dovecot.conf", _CONFIG_2_3 if self._is_2_3 else _CONFIG_2_4)
+        machine.sh("chown -R 5000 /var/home/*/Maildir")  # an earlier test may have delivered as the user
         self._start()
         machine.run(
             "postconf",
