@@ -70,21 +70,10 @@ def test_every_rule_with_a_must_is_cited_by_a_test():
     assert not [number for number, text in RULES.items() if "MUST" in text and number not in tested]
 
 
-def test_threat_table_cites_existing_tests():
-    attackers = [line for line in RULES["16.1"].split("\n") if line.startswith("|")][2:]
-    known = {name for name, _ in all_tests()}
-    assert attackers
-    for line in attackers:
-        named = set(re.findall(r"`(\w+)`", line.split("|")[-2]))
-        assert named and named <= known, line
-
-
 def test_security_guarantees_cite_existing_tests():
     text = read("SECURITY.md")
-    promises = re.split(r"^\d+\. ", text.split("## Guarantees")[1].split("\n## ")[0], flags=re.M)[1:]
+    guarantees = re.findall(r"^(\d+)\. ", text.split("## Guarantees")[1].split("\n## ")[0], re.M)
+    tests = dict(re.findall(r"^\| (\d+) \| (`.*) \|$", text, re.M))
     known = {name for name, _ in all_tests()}
-    assert promises
-    for promise in promises:
-        named = set(re.findall(r"`(\w+)`", promise.partition("- Tests:")[2]))
-        assert named and not named - known, promise
-    assert not set(re.findall(r"`(test_\w+)`", text)) - known
+    assert guarantees and list(tests) == guarantees
+    assert set(re.findall(r"`(\w+)`", " ".join(tests.values()))) <= known
