@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The core's views (proto/core_view.h) as JSON. doc/dev/control-protocol.md describes the fields.
+ * The core's views (proto/core_view.h) as JSON. doc/meshctl.schema.json describes the fields.
  *
  * Enums become stable string codes, and monotonic times become ages. There is no prose: meshctl renders it.
  * Each function returns a new reference.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The part of `status` that describes this server as an exit (doc/dev/control-protocol.md).
+ * The part of `status` that describes this server as an exit (doc/meshctl.schema.json).
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Response to the `friend-removal` command, used when removing a friend (doc/dev/control-protocol.md).
+ * Response to the `friend-removal` command, used when removing a friend.
  */
 #pragma once
 

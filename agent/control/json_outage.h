@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * The `status` fields that describe mail queued for us during an outage (doc/dev/control-protocol.md). Each
+ * The `status` fields that describe mail queued for us during an outage (doc/meshctl.schema.json). Each
  * function returns a new reference.
  */
 #pragma once

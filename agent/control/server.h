@@ -2,7 +2,7 @@
  *
  * The control socket, /run/meshd/NET/control.sock: connections, limits and timeouts.
  *
- * A client sends one line of JSON, gets one back, and is disconnected (doc/dev/control-protocol.md). The
+ * A client sends one line of JSON, gets one back, and is disconnected (agent/control/commands.h). The
  * socket's mode is the only access control: it admits root, and meshd's user and group.
  */
 #pragma once

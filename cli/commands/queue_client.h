@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Asks meshd for the queued messages, here and at our relays (doc/dev/control-protocol.md, "queued
- * messages").
+ * Asks meshd for the queued messages, here and at our relays (agent/control/commands.h).
  */
 #pragma once
 

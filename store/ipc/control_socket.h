@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Client for meshd's control socket (doc/dev/control-protocol.md). All calls block.
+ * Client for meshd's control socket (agent/control/commands.h). All calls block.
  */
 #pragma once
 

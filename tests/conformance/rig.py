@@ -290,7 +290,7 @@ class Meshd:
     # --- control socket and log ---
 
     def query(self, command, *arguments):
-        """Runs a control command (doc/dev/control-protocol.md) and returns its result."""
+        """Runs a control command (agent/control/commands.h) and returns its result."""
         with socket.socket(socket.AF_UNIX) as control:
             control.connect(f"{self._run}/control.sock")
             control.sendall(json.dumps({"command": command, "arguments": arguments}).encode() + b"\n")

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Control socket responses (doc/dev/control-protocol.md) for healthy and failing clusters (cluster.h).
+ * Control socket responses (agent/control/commands.h) for healthy and failing clusters (cluster.h).
  */
 #include "tests/unit/support/unit.h"
 
