@@ -11,8 +11,9 @@ teo   hostile friend of the publishers; creates fake members
 sol   home with Postfix and no pool; its static MX lists its relays' addresses
 ivo   relay for sol, running the container image (only with --image)
 
-They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva. The
-small community of dev/check --all omits sol and the outsider, and its disks lose no data in a power cut.
+They use the VPN that `meshctl init` creates. The pool is signed. shop.example moves between luz and eva. luz
+sends its mail through ana and rosa. The small community of dev/check --all omits sol, the outsider and
+outbound mail, and its disks lose no data in a power cut.
 """
 
 import contextlib
@@ -31,7 +32,7 @@ import dns.message
 import dns.query
 import dns.rdatatype
 
-from tests.e2e import homes, publishers, scenario
+from tests.e2e import homes, outbound_setup, publishers, scenario
 from tests.soak import disks, image, outsider
 from tests.support import dnssec, sandbox
 from tests.support.community import INGRESS, RELAY, Community
@@ -54,6 +55,7 @@ HONEST = ("ana", "rosa", "paz", "luz", "eva", STATIC_HOME)
 LIAR, SYBIL = "leo", "teo"
 IMAGE_RELAY, _IMAGE_RELAY_NUMBER = "ivo", 13  # not in MEMBERS, since the image supervises its services
 FILTERED_HOMES = ("luz", "eva")  # these are also the liar's victims, and both have mailboxes for the shop
+SENDING_HOME, EXITS = "luz", ("ana", "rosa")
 SHOP = "shop.example"
 SENDER_HOST = "mail.outside.example"
 SETUP_SECONDS = 600
@@ -163,6 +165,10 @@ class SoakCommunity(Community):
         if name not in HOMES:
             return []
         return [HOMES[name], SHOP] if name == self.shop_owner else [HOMES[name]]
+
+    def owner_of(self, address):
+        """Returns the member that has or had this public address, or else the address."""
+        return next((name for name in self.addresses if address in self.addresses[name]), address)
 
     def mx_record(self, name):
         return f"@ MX 10 {self.mx_hosts[name]}."
@@ -392,6 +398,18 @@ def claim_domains(c):
     c.registrar.sh("systemctl restart unbound")
 
 
+def set_up_outbound(c):
+    if c.layout.is_small:
+        return
+    for name in EXITS:
+        c.run(name, "meshctl setup exit 100000")
+    wait_until("the exits are in use", lambda: outbound_setup.set_up(c, SENDING_HOME, *EXITS), interval=2)
+    for name in (SENDING_HOME, *EXITS):
+        c.stop_ours(name)
+        c.start(name)  # with its own clock
+    wait_until("all homes are green again", lambda: not c.problems(), SETUP_SECONDS, interval=2)
+
+
 def make_backups(c):
     for name in c.present(HONEST):
         meshd = c.pid(name, MESHD)
@@ -422,6 +440,7 @@ SETUP_STEPS = (
     set_static_addresses,
     make_friends,
     claim_domains,
+    set_up_outbound,
     make_backups,
     turn_hostile,
 )

@@ -57,6 +57,7 @@ class Fault:
     # if set, the fault stops a home's mail, and status must report it within this time
     noticed_seconds: int = 0
     large_spam: int = 0  # how many large, unwanted messages to send to the home during the fault
+    backlog: int = 0  # how many more wanted messages to send to it, except in the small community
 
 
 @dataclasses.dataclass
@@ -380,9 +381,17 @@ FAULTS = {
     "dropped-claim": Fault(dropped_claim, tuple(HOMES)),
     "blocked-friend": Fault(blocked_friend, HONEST),
     "flood": Fault(flood, (SYBIL,)),
-    "long-dead-ingress": Fault(dead_ingress, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45),
+    "long-dead-ingress": Fault(
+        dead_ingress, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45, backlog=200
+    ),
     OUTAGE: Fault(
-        full_quarantine, tuple(HOMES), (60, 70), ends=(INGRESS,), noticed_seconds=45, large_spam=16
+        full_quarantine,
+        tuple(HOMES),
+        (60, 70),
+        ends=(INGRESS,),
+        noticed_seconds=45,
+        large_spam=16,
+        backlog=200,
     ),
     "long-full-disk": Fault(full_disk, tuple(HOMES), (60, 70), noticed_seconds=45),
     "long-dead-server": Fault(

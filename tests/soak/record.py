@@ -45,6 +45,19 @@ class Junk:
     code: int  # final reply code, or None if the session failed earlier
 
 
+@dataclasses.dataclass
+class OutboundCopy:
+    """One recipient's copy of a message that a home sends through its exits."""
+
+    recipient: str
+    second: float  # time sent
+    clients: list = dataclasses.field(default_factory=list)  # for each arrival, the member that delivered it
+    is_intact: bool = True
+
+    def __str__(self):
+        return f"the message to {self.recipient} (sent in second {self.second:.0f})"
+
+
 @dataclasses.dataclass(frozen=True)
 class RelayAttempt:
     """An external client's attempt to relay to an unrelated domain."""
@@ -86,6 +99,7 @@ class Record:
     answers: list = dataclasses.field(default_factory=list)
     relay_attempts: list = dataclasses.field(default_factory=list)
     junk: list = dataclasses.field(default_factory=list)
+    outbound: list = dataclasses.field(default_factory=list)  # of OutboundCopy
     processes: list = dataclasses.field(default_factory=list)
     tasks: list = dataclasses.field(default_factory=list)  # (a fault or a chore, its traceback or "")
 

@@ -14,6 +14,7 @@ import statistics
 
 from tests.soak import faults, outsider, traffic
 from tests.soak.community import (
+    EXITS,
     FILTERED_HOMES,
     HOMES,
     LIAR,
@@ -217,6 +218,20 @@ def duplicates(record):
         yield _bound(
             "duplicated messages:", sum(count > 1 for count in counts), len(record.injections), len(counts)
         )
+
+
+def outbound(record):
+    for copy in record.outbound:
+        if strangers := set(copy.clients) - set(EXITS):
+            yield Case(str(copy), f"came from {', '.join(strangers)}, not from an exit")
+        elif copy.clients:
+            yield _case(copy, not copy.is_intact, "arrived with a modified body")
+        elif record.is_mail_due:
+            yield Case(str(copy), "has not arrived")
+    if record.is_mail_due and record.outbound:  # a fault can drop the final SMTP reply
+        repeated = {copy.second for copy in record.outbound if len(copy.clients) > 1}
+        sent = {copy.second for copy in record.outbound}
+        yield _bound("duplicated outbound messages:", len(repeated), len(record.injections), len(sent))
 
 
 # --- the lying relay ---
@@ -545,6 +560,7 @@ RULES = {
     "junk": (junk, "while a home is up, no relay accepts junk that the home defers or rejects"),
     "quarantine": (quarantine, "quarantined mail is still there at the end"),
     "duplicates": (duplicates, "there are no more duplicates than faults"),
+    "outbound": (outbound, "outbound mail reaches each recipient unchanged, and only through an exit"),
     "share": (share, "the lying relay gets no more mail than chance gives it"),
     "dns-share": (dns_share, "the liar has less than half of its victims' addresses in DNS"),
     "liar-named": (liar_named, "the victims' status reports that the liar delivers no mail"),
@@ -565,12 +581,12 @@ RULES = {
     "growth-at-rest": (growth_at_rest, "final usage is close to initial usage, excluding new members"),
     "commands": (commands, "all fault, repair and chore commands succeed"),
 }
-_OUTSIDERS_RULES = ("junk", "reassigned-address")
+_NOT_IN_SMALL_COMMUNITY = ("junk", "reassigned-address", "outbound")
 
 
-def evaluate(record, has_outsider=True):
+def evaluate(record, is_small=False):
     """Returns {rule name: list of Cases}."""
-    names = (name for name in RULES if has_outsider or name not in _OUTSIDERS_RULES)
+    names = (name for name in RULES if not (is_small and name in _NOT_IN_SMALL_COMMUNITY))
     return {name: list(RULES[name][0](record)) for name in names}
 
 

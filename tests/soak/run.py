@@ -11,6 +11,7 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
+import functools
 import glob
 import itertools
 import json
@@ -24,7 +25,7 @@ import time
 import traceback
 from pathlib import Path
 
-from tests.soak import community, faults, image, outsider, report, rules, traffic
+from tests.soak import community, faults, image, outbound, outsider, report, rules, traffic
 from tests.soak.community import HOMES, LIAR, MEMBERS, RELAYS, SHOP, TINC
 from tests.soak.observer import Observer
 from tests.soak.record import Junk, Record
@@ -62,6 +63,7 @@ class Soak:
         self._record, self._evaluated_second, self._confirmations = Record(), 0, 0
         self._tinc_exits = []
         self._mail = traffic.Traffic(c, seed, self._record.messages)
+        self._outbound = outbound.Outbound(c, seed, self._record.outbound)
         self._observer = Observer(c, self._mail, self._record, lambda: self.second)
         self.violations = {}  # (rule, subject): its line in the journal
         shutil.rmtree(self._directory, ignore_errors=True)
@@ -88,7 +90,7 @@ class Soak:
 
     def _evaluate(self):
         """Reports new violations. Returns the result of rules.evaluate()."""
-        results, self._evaluated_second = rules.evaluate(self._record, bool(self._c.outsider)), self.second
+        results, self._evaluated_second = rules.evaluate(self._record, self._c.layout.is_small), self.second
         for rule, cases in results.items():
             for case in rules.failures(cases):
                 self._report(rule, case.subject, case.failure)
@@ -154,6 +156,8 @@ class Soak:
                     self._mail.send(self.second, [kind], HOMES[injection.member])
             for _ in range(injection.fault.large_spam):
                 self._mail.send(self.second, ["spam"], HOMES[injection.member], is_large=True)
+            for _ in range(0 if self._c.layout.is_small else injection.fault.backlog):
+                self._mail.send(self.second, ["plain"], HOMES[injection.member])
             time.sleep(injection.seconds)
             self._look_for_crashes(injection.member)
             injection.repair_began = self.second
@@ -234,6 +238,10 @@ class Soak:
         while not enough.wait(self._message_pause):
             self._mail.send(self.second)
 
+    def _send_outbound(self, enough):
+        while not self._c.layout.is_small and not enough.wait(self._message_pause):
+            self._outbound.send(self.second)
+
     def _confirm_move(self, name):
         """Confirms a domain move manually to skip the four-hour hold (SPEC 8.6)."""
         c = self._c
@@ -274,6 +282,7 @@ class Soak:
         while True:
             period = self._record.second // PROGRESS_SECONDS
             self._observer.look()
+            self._outbound.trace()
             self._mark_logs()
             if self.second >= self._evaluated_second + EVALUATE_SECONDS:
                 self._evaluate()
@@ -305,7 +314,9 @@ class Soak:
 
     def _inject_and_recover(self, plan):
         record, enough_mail = self._record, threading.Event()
-        sender = self._spawn("sending", self._send_mail, enough_mail)
+        senders = [
+            self._spawn("sending", each, enough_mail) for each in (self._send_mail, self._send_outbound)
+        ]
         try:
             threads = [self._spawn("the plan", self._follow_plan, plan)]
             if self._c.outsider:
@@ -317,12 +328,14 @@ class Soak:
             record.healed_second = record.second
         finally:
             enough_mail.set()
-            sender.join()
+            for sender in senders:
+                sender.join()
 
     def _close(self):
         record = self._record
         self._note("waiting for the last messages", is_printed=True)
-        self._watch(lambda: self._would_fail(rules.stuck, is_mail_due=True), HEALING_SECONDS)
+        for rule in (rules.stuck, rules.outbound):
+            self._watch(functools.partial(self._would_fail, rule, is_mail_due=True), HEALING_SECONDS)
         record.is_mail_due = True
         record.quarantined = {
             name: traffic.numbers_in_quarantine(self._c, name) for name in self._c.present(HOMES)

@@ -7,7 +7,7 @@ import pytest
 
 from tests.soak import faults, outsider, report, rules
 from tests.soak.community import HOMES, LIAR, MESHD, POOL_HOMES, PUBLISHERS, RELAYS, SENDER_HOST
-from tests.soak.record import Answer, Junk, Process, Record, RelayAttempt, Screen, Usage
+from tests.soak.record import Answer, Junk, OutboundCopy, Process, Record, RelayAttempt, Screen, Usage
 from tests.soak.traffic import KINDS, Copy, Message, Sighting
 
 END = 1200
@@ -76,6 +76,9 @@ def healthy_record():
             record.answers += (Answer(second, publisher, home, owners) for publisher in PUBLISHERS)
     record.relay_attempts.append(RelayAttempt("ana", 450))
     record.junk += (Junk(1, "ana", "luz", 450), Junk(OUTAGE_BEGAN + 1, "ana", "luz", 250))
+    record.outbound += (
+        OutboundCopy(f"out.{second}.0@outside.example", second, ["ana"]) for second in range(9)
+    )
     list_reassigned_address(record, OUTAGE_BEGAN, LAST_LISTED)
     record.tasks.append(("a chore", ""))
     return record
@@ -117,6 +120,27 @@ def breaks(*names):
 @breaks("lost")
 def a_message_vanishes(record):
     add_message(record, place=None).misses = 4
+
+
+@breaks("outbound")
+def an_outbound_copy_never_arrives(record):
+    record.outbound[0].clients.clear()
+
+
+@breaks("outbound")
+def outbound_mail_bypasses_the_exits(record):
+    record.outbound[0].clients = ["luz"]
+
+
+@breaks("outbound")
+def an_outbound_copy_is_modified(record):
+    record.outbound[0].is_intact = False
+
+
+@breaks("outbound")
+def outbound_mail_leaves_through_two_exits(record):
+    for copy in record.outbound[:2]:
+        copy.clients.append("rosa")
 
 
 @breaks("stuck")
@@ -196,7 +220,7 @@ def one_fault_causes_two_duplicates(record):
         add_message(record).copies *= 2
 
 
-@breaks("duplicates")
+@breaks("duplicates", "outbound")
 def there_are_as_many_faults_as_messages(record):
     for _ in record.messages:
         add_injection(record, "flood", "teo", STEADY, STEADY + 1)

@@ -222,16 +222,12 @@ class Traffic:
                     self._seen_files.add(path)
                     yield path, text
 
-    def _client(self, address):
-        addresses = self._community.addresses
-        return next((name for name in addresses if address in addresses[name]), address)
-
     def _mailbox_copies(self, second, name, machine):
         for path, text in self._new_files(machine, "/var/home/*/Maildir/new/*"):
             head, _, body = text.partition("\n\n")
             if number := _number_in(r"^Subject: soak (\d+)$", head):
                 address = re.search(r"^Received: from .*?(?:\[(.*?)\]|$)", head, re.M)
-                client, user = self._client(address and address[1]), path.split("/")[-4]
+                client, user = self._community.owner_of(address and address[1]), path.split("/")[-4]
                 is_intact = body == self._messages[number - 1].body
                 yield number, Copy(second, "mailbox", name, user, client, is_intact)
 
@@ -243,9 +239,8 @@ class Traffic:
                 self._seen_files.remove(path)
                 continue
             reason = f"{envelope['cause']}: {envelope.get('reply')}" if envelope.get("cause") else ""
-            copy = Copy(
-                second, "quarantine", name, client=self._client(envelope.get("client")), reason=reason
-            )
+            client = self._community.owner_of(envelope.get("client"))
+            copy = Copy(second, "quarantine", name, client=client, reason=reason)
             yield _number_in(_NUMBER.pattern, envelope["sender"]), copy
 
     def _bounces(self, second):
