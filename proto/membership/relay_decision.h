@@ -35,7 +35,7 @@ enum relay_condition {
 /* Names used in JSON and the log, such as "no_session". */
 extern const char *const relay_condition_names[RELAY_CONDITIONS];
 
-/* Observations of one relay. See doc/dev/limits.md for how long a failure must last before it counts. */
+/* Observations of one relay. */
 struct relay_evidence {
 	bool is_serving;  /* its card lists us under `serves`, or it is the local relay */
 	bool is_draining; /* according to its beacon */

@@ -319,7 +319,7 @@ class Meshd:
         """Returns a Peer before its handshake.
 
         Only a member's first connection uses its own address, because meshd rate-limits each source address
-        (doc/dev/limits.md). The source address is otherwise irrelevant (SPEC 5.1).
+        (SPEC 5.5). The source address is otherwise irrelevant (SPEC 5.1).
         """
         source = str(next(self._spare_addresses)) if member in self._callers else member.address
         self._callers.add(member)
