@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows doc/how-to/existing-tinc.md on a network like LibreVPN: switch mode, a hub, a global IPv6 prefix.
+"""Follows doc/how-to/vpn.md on a network like LibreVPN: switch mode, a hub, a global IPv6 prefix.
 
 gateway  a public Postfix that trusts the VPN, and becomes a relay
 paz      the hub. It never runs meshd, and sends and receives its mail through the gateway
@@ -16,7 +16,7 @@ from tests.support.world import EXTERNAL_SENDER, NET, PUBLIC_NETWORK, PUBLIC_NET
 
 pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
-PAGE = "doc/how-to/existing-tinc.md"
+PAGE = "doc/how-to/vpn.md"
 DIRECTORY = f"/etc/tinc/{NET}"
 NUMBERS = {"paz": 13, "gateway": 11, "luz": 12}
 TINC_UP = """#!/bin/sh
@@ -61,7 +61,7 @@ def c(build):
 def test_init_finds_the_network_and_no_public_address_on_it(c, name, public):
     c[name].install(c.build)
     options = f"--yes --test-networks '{PUBLIC_NETWORK} {PUBLIC_NETWORK6}'"
-    for _, line in step("## Set up each node", PAGE):
+    for _, line in step("### Set up each node", PAGE):
         c.run(name, line.replace("init", f"init {options}"))
     status = c.status(name)
     assert (status["net"], status["name"], status["vpn_address"]) == (NET, name, c[name].vpn)
@@ -80,7 +80,7 @@ def test_setup_points_to_the_switch_guide_before_offering_a_forwarded_domain(c):
 
 
 def test_the_gateway_keeps_its_mail_paths(c):
-    add_domains, setup, change_port = step("## Make a gateway", PAGE)
+    add_domains, setup, change_port = step("### Make a gateway", PAGE)
     c.run(*add_domains)
     assert setup == ("gateway", "meshctl setup relay")
     c.setup_relay("gateway")
