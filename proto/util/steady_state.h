@@ -3,8 +3,6 @@
  * Steady state: decides when periodic checks may slow down. Most failures follow a change, and an operator
  * who just changed something wants quick feedback, so checks run frequently for a while after any change or
  * failure. They then use longer intervals until the next change. Pure.
- *
- * There are just two speeds, so that the manuals can state both intervals for each check.
  */
 #pragma once
 
