@@ -343,20 +343,37 @@ bool domain_is_set_up(const struct world *world, const struct domain *domain)
 	       domain_points_to_node(world, domain, home);
 }
 
-/* Until a home has had a path to a publisher, no name server can know its relays. */
-static void update_reached_publisher(const struct world *world, const struct node *home)
+/* Records what a publisher can learn from the card of `node`, if there is a gossip path to one. */
+static void update_known_card(const struct world *world, const struct node *node)
 {
-	bool reachable[WORLD_NODES_MAX] = {false};
+	struct known_card *card = &world->mail->known_cards[node->index];
+	bool reachable[WORLD_NODES_MAX] = {false}, has_path = false;
 
-	find_gossip_reachable(world, home, reachable);
+	find_gossip_reachable(world, node, reachable);
 	for (unsigned i = 0; i < WORLD_PUBLISHERS; i++)
-		world->mail->has_reached_publisher[home->index] |= reachable[i] || world->pool_count == 0;
+		has_path |= reachable[i];
+	if (!has_path)
+		return;
+	card->relay_address = node->relays ? node->public : (struct address){.length = 0};
+	for (unsigned i = 0; i < world->node_count; i++)
+		card->may_select[i] = i == node->index || node->friends[i];
+}
+
+/* A publisher that is cut off continues to use the cards it has (SPEC 10.4). */
+static bool is_known_relay(const struct world *world, const struct node *home, const struct node *relay)
+{
+	const struct known_card *cards = world->mail->known_cards;
+
+	return cards[home->index].may_select[relay->index] && relay->public.length > 0 &&
+	       address_compare(&cards[relay->index].relay_address, &relay->public) == 0;
 }
 
 /* Without a pool, only a home's meshd can get its MX host to list a relay that it does not list yet. */
 static bool may_be_published(const struct world *world, const struct node *home, const struct node *relay)
 {
-	if (world->pool_count > 0 || home->core != NULL)
+	if (world->pool_count > 0)
+		return is_known_relay(world, home, relay);
+	if (home->core != NULL)
 		return true;
 	for (unsigned i = 0; i < home->static_address_count; i++) {
 		if (address_compare(&home->static_addresses[i], &relay->public) == 0)
@@ -365,7 +382,7 @@ static bool may_be_published(const struct world *world, const struct node *home,
 	return false;
 }
 
-/* The home's own route counts only while it has power, since its friends may not know the domain yet. */
+/* Returns true if DNS could list a relay that is up and has a route. Otherwise senders can only retry. */
 static bool is_routable(const struct world *world, const struct domain *domain)
 {
 	bool has_route = false;
@@ -373,12 +390,10 @@ static bool is_routable(const struct world *world, const struct domain *domain)
 	for (unsigned i = 0; i < world->node_count; i++) {
 		const struct node *node = &world->nodes[i];
 
-		if (node != domain->home || !node_has_fault(world, node, FAULT_POWER_OFF))
-			has_route |= node->mta.accepts_since_ms[domain->index] > 0 &&
-			             may_be_published(world, domain->home, node);
+		has_route |= mta_is_reachable(world, node) && node->mta.accepts_since_ms[domain->index] > 0 &&
+		             may_be_published(world, domain->home, node);
 	}
-	return has_route && world->mail->has_reached_publisher[domain->home->index] &&
-	       domain_is_set_up(world, domain);
+	return has_route && domain_is_set_up(world, domain);
 }
 
 static void append(struct mail ***list, unsigned *count, struct mail *mail)
@@ -400,7 +415,8 @@ static void on_write_message(struct world *world, void *subject, uint64_t unused
 	mail->user = random_index(world, random_chance(world, 15) ? WORLD_USERS : UNKNOWN_USER);
 	mail->resolver = random_index(world, RESOLVER_COUNT);
 	mail->written_ms = world->now_ms;
-	update_reached_publisher(world, mail->domain->home);
+	for (unsigned i = 0; i < world->node_count; i++)
+		update_known_card(world, &world->nodes[i]);
 	mail->was_routable = is_routable(world, mail->domain);
 	append(&log->all, &log->count, mail);
 	append(&log->pending, &log->pending_count, mail);

@@ -70,7 +70,7 @@ struct mail {
 	struct domain *domain;
 	unsigned user;     /* below WORLD_USERS */
 	unsigned resolver; /* the sender's resolver */
-	bool was_routable; /* setup was complete and relays were known when it was sent */
+	bool was_routable; /* when it was sent, setup was complete and a known relay was up */
 	int64_t written_ms, ended_ms;
 	enum outcome outcome;
 	bool ended_unclaimed; /* at `ended_ms`, its home did not claim the domain */
@@ -98,8 +98,12 @@ struct mail_log {
 	unsigned count;
 	struct mail **pending; /* those without an outcome, in no order */
 	unsigned pending_count;
-	bool has_reached_publisher[WORLD_NODES_MAX]; /* per home: gossip has reached a publisher at least once
-	                                              */
+
+	/* For each node: its card as of the last time that its gossip could reach a publisher. */
+	struct known_card {
+		struct address relay_address;     /* length 0: not a relay */
+		bool may_select[WORLD_NODES_MAX]; /* itself and its friends */
+	} known_cards[WORLD_NODES_MAX];
 };
 
 /* Creates the mail log and starts the senders. */
