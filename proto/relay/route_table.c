@@ -160,12 +160,20 @@ void routes_import(struct routes *routes, struct context *ctx, const struct rout
 	}
 }
 
-bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings)
+bool routes_may_have_ownerless(
+        const struct routes *routes, const struct settings *settings, const uint8_t member[KEY_SIZE])
 {
+	const struct friend *friend = settings_friend_or_former(settings, member);
+
 	if (!routes->has_imported)
 		return settings_has_relay_mta(settings) && !settings->observe;
 	for (unsigned i = 0; i < routes->count; i++) {
-		if (!route_has_owner(&routes->list[i]))
+		const struct next_hop *next_hop = routes->list[i].imported_next_hop;
+
+		if (route_has_owner(&routes->list[i]))
+			continue;
+		if (next_hop == NULL || friend == NULL ||
+		        address_compare(&next_hop->address, &friend->endpoint.address) == 0)
 			return true;
 	}
 	return false;

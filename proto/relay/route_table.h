@@ -100,8 +100,9 @@ void routes_import(struct routes *routes, struct context *ctx, const struct rout
 /* Returns the friend with this VPN address, or else the former friend, or else NULL. */
 const struct friend *route_friend_at(const struct settings *settings, const struct address *address);
 
-/* Returns true if the MTA's tables may have a route whose owner we don't know. */
-bool routes_have_unknown_owner(const struct routes *routes, const struct settings *settings);
+/* Returns true if the MTA's tables may have a route to `member` whose owner we don't know. */
+bool routes_may_have_ownerless(
+        const struct routes *routes, const struct settings *settings, const uint8_t member[KEY_SIZE]);
 
 /* Records that every route in the MTA's tables has been imported. */
 void routes_end_import(struct routes *routes);

@@ -115,11 +115,15 @@ void route_targets_set_homes(const struct routes *routes, struct context *ctx, c
 		const struct route_owner *owner = &routes->owners[i];
 		struct home_target *target = &targets[count];
 
-		if (chosen[i] == NULL || owner->next_hop.home.pin_count == 0)
+		if (chosen[i] == NULL)
+			continue;
+		target->next_hop = route_owner_wanted_next_hop(owner, ctx, members);
+		if (target->next_hop.home.pin_count == 0) /* a former friend, after our state was lost */
+			target->next_hop = routes_next_hop(routes, chosen[i]);
+		if (target->next_hop.home.pin_count == 0)
 			continue;
 		memcpy(target->member, owner->member, KEY_SIZE);
 		memcpy(target->domain, chosen[i]->domain, strlen(chosen[i]->domain) + 1);
-		target->next_hop = route_owner_wanted_next_hop(owner, ctx, members);
 		count++;
 	}
 	home_monitor_set_targets(homes, ctx, targets, count);

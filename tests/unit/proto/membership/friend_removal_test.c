@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "proto/health/alerts/alerts.h"
+#include "proto/util/alloc.h"
 #include "tests/unit/support/cluster.h"
 
 enum { DAY_S = 86400, CLOSING_S = 15 * 60 }; /* enough to delete a closed route and be redialed */
@@ -269,6 +270,91 @@ static void undeliverable_mail_follows_mx_only_on_request(void **state)
 	assert_int_equal(route_at(EVA), ROUTE_DELETED);
 }
 
+/* A route that is in eva's lookup tables, but not in her state DB. */
+static struct {
+	const char *domain; /* NULL once she has read it */
+	struct next_hop next_hop;
+} forgotten;
+
+static void find_forgotten_route(enum node_index node, struct job_result *result)
+{
+	struct route_entry *entry;
+
+	if (node != EVA || result->type != JOB_ROUTE_MAPS || forgotten.domain == NULL)
+		return;
+	entry = array_add(&result->route_maps.unlisted, &result->route_maps.count, sizeof *entry);
+	text_set(&entry->domain, text_bytes(forgotten.domain));
+	entry->next_hop = forgotten.next_hop;
+	forgotten.domain = NULL;
+}
+
+static struct next_hop next_hop_of(enum node_index node)
+{
+	const struct settings *settings = &cluster.nodes[node].settings;
+
+	return (struct next_hop){settings->vpn.address, settings->ingress};
+}
+
+static void lose_evas_state(const char *domain, struct next_hop next_hop)
+{
+	forgotten.domain = domain;
+	forgotten.next_hop = next_hop;
+	cluster.tamper = find_forgotten_route;
+	cluster_restart(EVA);
+	cluster_run(60);
+	assert_null(forgotten.domain);
+}
+
+static void flushes_for_former_friend_known_only_from_the_tables(void **state)
+{
+	struct node *eva = &cluster.nodes[EVA];
+	unsigned flushes;
+
+	(void)state;
+	cluster.nodes[LUZ].is_offline = true;
+	eva->home_status = HOME_UNREACHABLE;
+	lose_evas_state("luz.test", next_hop_of(LUZ));
+	remove_friend(EVA, LUZ);
+	cluster_wait(CLOSING_S);
+	assert_non_null(cluster_warning(EVA, FINDING_FORMER_FRIEND_AWAY));
+
+	flushes = eva->events[EVENT_QUEUE_FLUSHED];
+	eva->home_status = HOME_GOOD;
+	cluster_wait(120);
+	assert_true(eva->events[EVENT_QUEUE_FLUSHED] > flushes);
+	assert_null(cluster_warning(EVA, FINDING_FORMER_FRIEND_AWAY));
+}
+
+/* luz removes eva, whose queue is empty but who has a route to `next_hop` that no friend has claimed. */
+static void remove_relay_with_ownerless_route(struct next_hop next_hop)
+{
+	cluster_add_friend(EVA, PAZ);
+	cluster_add_friend(PAZ, EVA);
+	cluster_configure(PAZ);
+	cluster.nodes[EVA].queued.count = 0;
+	lose_evas_state("other.test", next_hop);
+	remove_friend(LUZ, EVA);
+	cluster_wait(CLOSING_S);
+}
+
+static void ownerless_route_to_another_friend_does_not_delay_farewell(void **state)
+{
+	struct next_hop paz = {cluster.nodes[PAZ].settings.vpn.address, next_hop_of(LUZ).home};
+
+	(void)state;
+	remove_relay_with_ownerless_route(paz);
+	assert_true(is_removal_complete(LUZ, EVA));
+}
+
+/* The tables have no next hop for a route on hold, so its mail may be anyone's. */
+static void ownerless_route_without_next_hop_delays_farewell(void **state)
+{
+	(void)state;
+	remove_relay_with_ownerless_route((struct next_hop){.home.port = 0});
+	assert_true(luz_admits(EVA));
+	assert_false(is_removal_complete(LUZ, EVA));
+}
+
 static void knows_which_friends_are_in_a_static_mx(void **state)
 {
 	struct audited_host *host = &cluster.world.static_host;
@@ -327,5 +413,8 @@ UNIT_MAIN(CLUSTER_TEST(knows_which_friends_are_in_a_static_mx),
         PAIR_TEST(removed_friend_can_be_added_again), PAIR_TEST(stale_card_does_not_revive_a_friendship),
         PAIR_TEST(unblocked_friend_that_never_refused_us_is_served_while_offline),
         PAIR_TEST(undeliverable_mail_follows_mx_only_on_request),
+        PAIR_TEST(flushes_for_former_friend_known_only_from_the_tables),
+        PAIR_TEST(ownerless_route_to_another_friend_does_not_delay_farewell),
+        PAIR_TEST(ownerless_route_without_next_hop_delays_farewell),
         STOPPED_CLUSTER_TEST(detects_lost_path_when_sole_link_removes_publisher),
         STOPPED_CLUSTER_TEST(detects_lost_path_when_publisher_removes_sole_link))
