@@ -5,32 +5,53 @@
  */
 #pragma once
 
+#include "proto/types/domain.h"
 #include "proto/wire/schema.h"
 
 enum wildcard_status {
 	WILDCARD_NONE,
 	WILDCARD_UNKNOWN,  /* a query has failed */
-	WILDCARD_POSSIBLE, /* the name servers do not follow RFC 4592, so the records may be the domain's own
-	                    */
+	WILDCARD_POSSIBLE, /* the name servers deviate from RFC 4592, so the records may be its own */
 	WILDCARD_FOUND,
+	WILDCARD_COPIED, /* the domain exists, but has nothing except copies of the wildcard's records */
 	WILDCARD_STATUSES
 };
 
-/* In the order of publishing: mail follows the MX records, or else the addresses. */
 enum wildcard_type { WILDCARD_MX, WILDCARD_A, WILDCARD_AAAA, WILDCARD_TXT, WILDCARD_TYPES };
+
+enum { WILDCARD_LEVELS_MAX = 16 }; /* two bits for each in wildcard_record.copies */
 
 struct wildcard_record {
 	enum wildcard_type type;
-	char *value; /* as in a zone file, but TXT is one unquoted string; owned */
+	char *value;     /* as in a zone file, but TXT is one unquoted string; owned */
+	uint32_t copies; /* bit N is set if wildcard_owner() N has a copy */
 };
 
 struct wildcard {
 	enum wildcard_status status;
-	/* If WILDCARD_FOUND: how many names are absent from the zone, from the domain upward. At least 1. */
-	uint8_t absent_names;
-	struct wildcard_record *records; /* sorted by type; owned */
+	/* If FOUND or COPIED: how many labels of the domain the wildcard stands for. At least 1. */
+	uint8_t levels;
+	struct wildcard_record *records; /* sorted by type, and MX by preference; owned */
 	unsigned record_count;
 };
+
+struct wildcard_owner {
+	char text[sizeof "*." + DOMAIN_LENGTH_MAX];
+};
+
+/*
+ * Returns one of the names that need copies. Number 0 is `domain`, 1 is the wildcard below it, 2 is its
+ * parent, 3 is the wildcard below the parent, and so on. There are two for each level.
+ */
+struct wildcard_owner wildcard_owner(const char *domain, unsigned number);
+
+bool wildcard_record_is_spf(const struct wildcard_record *record);
+
+/*
+ * Returns the record's value, but an SPF record is rewritten to end in "?all". The
+ * caller frees the result.
+ */
+char *wildcard_lenient_value_new(const struct wildcard_record *record);
 
 /* Such as "MX". */
 extern const char *const wildcard_type_names[WILDCARD_TYPES];

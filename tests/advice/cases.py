@@ -38,7 +38,7 @@ class Case:
     sts_hosts: tuple = ()  # the hosts in its MTA-STS policy
     correction: tuple = ()  # (wrong, right): an SPF term that the operator corrects once a screen names it
     is_hidden: bool = False  # the home's resolver treats the zone as a local domain
-    copies: int = 0  # how many rows copy a wildcard; the operator publishes them at once, as the list asks
+    stops: tuple = ()  # how many copies of a wildcard the operator enters before each interruption
     known_harm: str = ""  # one that the advice cannot avoid, and that doc/getting-started.md describes
 
     @property
@@ -71,7 +71,9 @@ RELAY_SPF = spf("ip4:{relay} mx ~all")
 RELAY_HOST = "{key} A {relay}"
 RELAY_DANE = RELAY_HOST + "; _25._tcp.{key} TLSA {relay_tlsa}"
 STS_RECORD = '_mta-sts TXT "v=STSv1;id=1"'
-WILDCARD_SITE = "* MX 10 mail; mail A {home}; * A {web}; * AAAA {web6}"
+WILDCARD_MX = "* MX 10 mail; mail A {home}"
+WILDCARD_SITE = WILDCARD_MX + "; * A {web}; * AAAA {web6}"
+WILDCARD_SPF = spf("ip4:{home} -all", "*")
 NINE_LOOKUPS = ' " "'.join(f"include:_spf{number}.others.example" for number in range(9))
 
 # Port 25 is blocked in both directions, so meshd can probe none of these hosts.
@@ -136,10 +138,20 @@ PUBLIC = [
     Case("mistyped", MOVE, [SELF, "@ MX 5 {typo}"]),
     Case("stale-ipv6", MOVE, ["@ MX 5 {key}; {key} AAAA {parked6}", RELAY_HOST]),
     signed("subdomain", MOVE, [PROVIDER_DANE, PROVIDER_SPF, "a.b MX 10 mail; mail A {home}"], "a.b"),
-    Case("wildcard", MOVE, ["* MX 10 mail; mail A {home}"], "home", copies=2),
-    Case("wildcard-site", MOVE, [WILDCARD_SITE, spf("ip4:{home} -all", "*")], "a.b", copies=16),
-    Case("wildcard-address", BACKUP, ["* A {home}"], "home", copies=2),
+    Case("wildcard", MOVE, [WILDCARD_MX], "home"),
+    Case("wildcard-spf", MOVE, [WILDCARD_MX, WILDCARD_SPF], "home", stops=(1,)),
+    Case("wildcard-site", MOVE, [WILDCARD_SITE, WILDCARD_SPF], "a.b", stops=(1, 1, 5)),
+    Case("wildcard-web", MOVE, [WILDCARD_SITE], "home", stops=(2,)),
+    Case("wildcard-address", BACKUP, ["* A {home}; * AAAA {home6}"], "home", stops=(1,)),
+    Case("wildcard-self", MOVE, ["* MX 10 home; * A {home}", spf("a -all", "*")], "home", stops=(1,)),
+    Case("wildcard-below", MOVE, ["* MX 10 mail.home; * A {home}"], "home", stops=(2,)),
+    Case("wildcard-dangling", MOVE, [WILDCARD_MX, "* MX 5 mial.others.example."], "home", stops=(2,)),
+    # These subdomains differ from their wildcards on purpose.
     Case("wildcard-unused", MOVE, [WILDCARD_SITE, "home MX 10 mail; *.home MX 10 mail"], "home"),
+    Case("wildcard-own-mx", MOVE, [WILDCARD_SITE, WILDCARD_SPF, "home MX 20 mail"], "home"),
+    Case("wildcard-no-sender", MOVE, [WILDCARD_SITE, spf("-all", "*"), "home MX 10 mail"], "home"),
+    Case("wildcard-other-spf", MOVE, [WILDCARD_MX, spf(f"{INCLUDE} -all", "*"), "home MX 10 mail"], "home"),
+    Case("wildcard-own-address", BACKUP, ["* MX 0 .; * A {home}; home A {home}"], "home"),
     Case("alias", BLOCKED, [PROVIDER, PROVIDER_SPF, "home CNAME @"], "home"),
     Case("mta-sts", BLOCKED, [PROVIDER, STS_RECORD], sts_hosts=("provider.others.example",)),
     Case("hidden", MOVE, [SELF, MX_SPF], is_hidden=True),

@@ -149,11 +149,22 @@ class Judge:
 
     # --- verdicts ---
 
+    def snapshot(self):
+        return {name: self.observe(name) for name in sorted(self._names)}, self.routes(self._domain)
+
     def harms_of(self, change):
         """Calls `change`, and returns a sentence for each harm that it has done."""
-        before = {name: self.observe(name) for name in sorted(self._names)}
-        old_routes = self.routes(self._domain)
+        snapshot = self.snapshot()
         change()
+        return self.harms_since(snapshot)
+
+    def delivery_harms_since(self, snapshot):
+        """Like harms_since(), but only for the mail that is addressed to the domain itself."""
+        harms = _mail_harms(snapshot[0][self._domain], self.observe(self._domain), may_move=False)
+        return [f"{self._domain}: {harm}" for harm in harms]
+
+    def harms_since(self, snapshot):
+        before, old_routes = snapshot
         dropped = {route.server for route in set(old_routes) - set(self.routes(self._domain))}
         given_up = {server for server in dropped if self.may_move and server.fate in (PROVIDER, FILTERED)}
         harms = []

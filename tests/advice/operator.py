@@ -25,7 +25,9 @@ class Domain:
         names = {
             each.name.replace("*", "any") for each in self.zone.records if values["key"] not in each.name
         }
-        if case.copies:
+        self._wildcard = {(each.type, each.value) for each in self.zone.records if each.name[0] == "*"}
+        self._stops, self._before_copies = list(case.stops), None
+        if self._wildcard and case.subdomain and not self.zone.exists(self.name):
             names |= {f"any.{self.name}", self.name.partition(".")[2]} - {case.zone}
         self.judge = Judge(lab.dns, lab.servers, self.name, names, case.sts_hosts)
         self.visits, self.history = 0, [self.zone.text()]
@@ -47,24 +49,61 @@ class Domain:
     def enter_rows(self, screen):
         """Makes the changes in the table, in the only panel there is. Returns whether there were any."""
         table = dns_table.rows(screen, self.zone.name) or dns_table.rows(screen, self.name)
-        rows = [row for row in table if row.state in ("missing", "change", "remove")]
-        if self.harms or not rows:
+        if self.harms:
             return False
+        if self._enter_copies(table):
+            return True
+        rows = [row for row in table if row.state in ("missing", "change", "remove")]
+        if not rows:
+            return False
+        self._finish_copying()
         self.visits += 1
-        together = max(self.case.copies if self.visits == 1 else 0, 1)
-        for batch in (rows[:together], *([row] for row in rows[together:])):
+        for row in rows:
             try:
-                harms = self.judge.harms_of(lambda: [self.zone.enter(*row) for row in batch])
+                harms = self.judge.harms_of(lambda: self.zone.enter(*row))
             except Rejected as error:
                 harms = [f"the panel rejects a row: {error}"]
-            self.history += (f"visit {self.visits}: {' '.join(row)}" for row in batch)
-            self.history += (f"  HARM: {each}" for each in harms)
-            self.harms += harms
+            self._record(f"visit {self.visits}: {' '.join(row)}", harms)
         if self.case.goal is Goal.DONE:
             self.harms.append("correct records were changed")
         if self.visits > VISITS_MAX:
             self.harms.append("the advice does not end")
         return True
+
+    def _record(self, step, harms):
+        self.history += [step, *(f"  HARM: {each}" for each in harms)]
+        self.harms += harms
+
+    def _enter_copies(self, table):
+        """Enters a wildcard's copies singly, up to the next interruption. Returns whether there were any."""
+        if not self._before_copies and any(row.state == "add together" for row in table):
+            self._before_copies = self.judge.snapshot()
+        rows = [
+            row
+            for row in table
+            if row.state in ("add together", "missing", "optional")
+            and (row.type, row.value.replace("?all", "-all")) in self._wildcard
+        ]
+        if not (self._before_copies and rows):
+            return False
+        for row in rows[: self._stops.pop(0) if self._stops else None]:
+            old_records = set(self.zone.records)
+            self.zone.enter(*row)
+            harms = self.judge.delivery_harms_since(self._before_copies)
+            if self.zone.records == old_records:
+                harms.append("the copy exists already")
+            self._record(f"copy: {' '.join(row)}", harms)
+        return True
+
+    def _finish_copying(self):
+        """Once the list moves on, nothing may be lost. Only a late SPF copy may end more leniently."""
+        if self._before_copies:
+            published = self.zone.records
+            self.zone.records = {
+                each._replace(value=each.value.replace("?all", "-all")) for each in published
+            }
+            self._record("the copies are complete", self.judge.harms_since(self._before_copies))
+            self.zone.records, self._before_copies = published, None
 
     def assert_well_advised(self):
         problems = self.harms + self.unfinished

@@ -62,13 +62,13 @@ class Zone:
     def _at(self, name, kind):
         return {each for each in self.records if (each.name, each.type) == (name, kind)}
 
-    def _exists(self, name):
+    def exists(self, name):
         return name == self.name or any(is_within(each.name, name) for each in self.records)
 
     def answer(self, name, kind):
         """Returns the sorted values for a name, using the closest wildcard if it is absent (RFC 4592)."""
         encloser = name
-        while not self._exists(encloser):
+        while not self.exists(encloser):
             encloser = encloser.partition(".")[2]
         return sorted(each.value for each in self._at(name if encloser == name else f"*.{encloser}", kind))
 

@@ -6,7 +6,9 @@ import re
 
 Row = collections.namedtuple("Row", "state name type value")
 _ROW = re.compile(
-    r"^(OK|missing|change|later|keep|remove|untested|optional) +(\S+) +([A-Z]+) +(?:\(.*\)\n  )?(.*)$", re.M
+    r"^(OK|missing|add together|change|later|keep|remove|untested|optional)"
+    r" +(\S+) +([A-Z]+) +(?:\(.*\)\n  )?(.*)$",
+    re.M,
 )
 
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Finds out whether a subdomain gets its records from a wildcard. Blocking.
+ * Finds out whether a subdomain gets its records from a wildcard, or has copies of them. Blocking.
  */
 #pragma once
 
