@@ -9,8 +9,13 @@
 
 enum { NAME_COLUMNS = 19 }; /* width of the column with the name of a command or option */
 
+/* `--help` lists these first and last, instead of with their groups. */
+static const char *const everyday_commands[] = {"status", "check", "doctor", "why", "dns", "trace",
+        "queue list", "quarantine list", "quarantine release", "log", NULL};
+static const char *const pool_commands[] = {"dnssec", "zone", NULL};
+
 static const char *const group_titles[GROUP_HIDDEN] = {
-        [GROUP_INSPECT] = N_("Monitoring and troubleshooting:"),
+        [GROUP_INSPECT] = N_("Monitoring:"),
         [GROUP_MAIL] = N_("Queue and quarantine:"),
         [GROUP_SET_UP] = N_("Setup and maintenance:"),
         [GROUP_CONFIGURE] = N_("Friends and domains:"),
@@ -82,6 +87,15 @@ static void print_noun(const char *noun)
 	}
 }
 
+static void print_named(const char *title, const char *const *names)
+{
+	print_title(title);
+	for (const struct command *command = command_table; command->name != NULL; command++) {
+		if (words_contain(names, command->name))
+			print_entry(command->name, NULL, command->summary);
+	}
+}
+
 void help_print_list(const char *noun)
 {
 	if (noun != NULL) {
@@ -90,13 +104,16 @@ void help_print_list(const char *noun)
 	}
 	printf("%s meshctl %s\n", _("usage:"), _("[OPTION]... COMMAND [ARGUMENT]..."));
 	printf("\n%s\n", _("To get started, run \"meshctl init\". Each command names the next one."));
+	print_named(_("Everyday commands:"), everyday_commands);
 	for (enum command_group group = 0; group < GROUP_HIDDEN; group++) {
 		print_title(_(group_titles[group]));
 		for (const struct command *command = command_table; command->name != NULL; command++) {
-			if (command->group == group)
+			if (command->group == group && !words_contain(everyday_commands, command->name) &&
+			        !words_contain(pool_commands, command->name))
 				print_entry(command->name, NULL, command->summary);
 		}
 	}
+	print_named(_("With a pool:"), pool_commands);
 	print_title(_("Options:"));
 	for (const struct command_option *option = global_options; option->name != NULL; option++)
 		print_entry(option->name, option->value, option->help);

@@ -15,6 +15,12 @@ def test_help_points_to_init_and_lists_each_command_once(blank):
     assert len(set(blank.commands())) == len(blank.commands())
 
 
+def test_help_has_the_everyday_commands_first_and_the_pools_last(blank):
+    commands = blank.commands()
+    assert {"status", "doctor", "dns", "trace", "queue list"} <= set(commands[:10])
+    assert commands[-2:] == ["dnssec", "zone"]
+
+
 def test_each_command_has_help_with_examples(blank):
     assert {"status", "init", "friend add"} <= set(blank.commands())
     for name in blank.commands():
