@@ -142,9 +142,11 @@ static void print_signing_step(FILE *out, const json_t *view)
 	        _("Still missing: DKIM signatures on your bounces and auto-replies. They cannot pass SPF "
 	          "through your exit, so strict receivers discard them."));
 	if (field_equals(field_object(dkim, "ordinary"), "state", "unsigned"))
-		print_wrapped(out, 0,
+		print_wrapped_with(out, 0,
 		        _("Your other mail is unsigned too, so set up a signer. For the commands, see "
-		          "\"Sign your mail\" in the guide doc/how-to/outbound.md."));
+		          "\"Sign your mail\" in this guide:\n"
+		          "%s/doc/how-to/outbound.md"),
+		        MESHD_DOCDIR);
 	else if (field_equals(view, "mta", "exim"))
 		print_wrapped(out, 0,
 		        _("Exim's bounces come from the name in /etc/mailname, so publish your DKIM key for "

@@ -83,7 +83,7 @@ def render(server, daemon):
         arguments = [server.meshctl, "--prefix", server.prefix, *command.split()]
         done = subprocess.run(arguments, env=environment, capture_output=True, encoding="utf-8", check=False)
         assert done.returncode >= 0 and not done.stderr, done
-        return done.stdout
+        return re.sub(r"^/\S*/doc/meshd/", "/usr/share/doc/meshd/", done.stdout, flags=re.M)
 
     # Remove the driver so that `members` does not read counts from the test machine's MTA log.
     server.stub_script("empty", "")
