@@ -41,6 +41,9 @@ char *dns_other_servers_new(const json_t *view, const char *domain, const char *
 /* Prints a blank line and `template`, with {domain} and those {hosts}. Prints nothing if there are none. */
 void print_about_other_servers(FILE *out, const json_t *view, const char *domain, const char *template);
 
+/* Returns a new string with the text that print_about_other_servers() prints, or NULL if there is none. */
+json_t *dns_about_other_servers_new(const json_t *view, const char *domain, const char *template);
+
 /* These print `meshctl dns` and `meshctl dns --zone`. */
 void render_dns(FILE *out, const json_t *view);
 void render_dns_zone(FILE *out, const json_t *view);

@@ -607,3 +607,75 @@ def test_local_commands_get_net_option_with_multiple_networks(server, render, la
         "Run: meshctl --net libre check; meshctl --net libre why",
         "Ask ana to run: meshctl check",
     ]
+
+
+# --- Several domains ---
+
+DOMAINS = ("luz.example", "tienda.example", "mail.club.example")
+
+
+def for_each_domain(value):
+    return [json.loads(json.dumps(value).replace(DOMAINS[0], domain)) for domain in DOMAINS]
+
+
+def status_for_each_domain(status):
+    """Repeats whatever is about the first domain for the others."""
+    repeated = {}
+    for name, field in (("domains", "domain"), ("warnings", "domain"), ("dns_records", "zone")):
+        entries = [each for each in status[name] if each.get(field) == DOMAINS[0]]
+        entries = [each for each in entries if each.get("purpose") != "exit_name"]  # an exit has one name
+        repeated[name] = [*status[name], *itertools.chain(*for_each_domain(entries)[1:])]
+    return status | repeated
+
+
+def repeats_in(screen):
+    """Returns the sentences of five or more words that come three times, even about different domains."""
+    prose = " ".join(line for line in screen.splitlines() if not re.match(r" *(meshctl |\S+  )", line))
+    prose = re.sub("|".join(DOMAINS), "DOMAIN", " ".join(prose.split()))
+    return {each for each in re.split(r"[.:] ", prose) if len(each.split()) >= 5 and prose.count(each) >= 3}
+
+
+def commands_in(screen):
+    return set(re.findall(r"^ +(meshctl .*)", screen, re.M))
+
+
+@pytest.mark.parametrize("command", ["status", "why", "doctor", "alert"])
+def test_a_finding_for_three_domains_is_explained_once(server, render, command):
+    set_facts(server)
+    for finding in load("findings"):
+        if finding.get("domain") != DOMAINS[0]:
+            continue
+        subjects = " ".join(DOMAINS) if "stage" in finding else finding["code"]
+        line = f"alert firing {subjects}" if command == "alert" else command
+        screen = render(line, status_for_each_domain(status_with(finding)))
+        assert not repeats_in(screen), screen
+        if "stage" not in finding:
+            single = commands_in(render(line, status_with(finding)))
+            assert commands_in(screen) == set(itertools.chain(*for_each_domain(list(single)))), screen
+
+
+def test_every_screen_with_three_domains_says_a_thing_once(render):
+    for _, command, result in views():
+        if command.split()[0] == "dns":
+            records = list(itertools.chain(*for_each_domain(result["dns_records"])))
+            result = {**result, "dns_records": [each for each in records if each.get("note")]}
+            screen = re.sub(r"(?s)DNS records for .*?\n\n", "", render("dns", result))
+            assert not repeats_in(screen), screen
+        elif command in ("status", "why") and "warnings" in result:
+            screen = render(command, status_for_each_domain(result))
+            assert repeats_in(screen) <= repeats_in(render(command, result)), screen
+
+
+def test_findings_that_differ_in_more_than_the_domain_are_all_shown(render):
+    finding = next(each for each in load("findings") if each["code"] == "mx_sts_former_relay")
+    warnings = for_each_domain(finding)
+    warnings[2]["host"] = "other.libre.example"
+    screen = render("status", {**load("status"), "warnings": warnings})
+    assert f"Affects: {DOMAINS[0]}, {DOMAINS[1]}\n" in screen and "other.libre.example" in screen
+
+
+def test_a_shared_dns_note_has_the_command_for_each_domain(render):
+    record = {"zone": DOMAINS[0], "name": DOMAINS[0], "type": "MX", "state": "later", "note": "ask"}
+    screen = render("dns", {"dns_records": for_each_domain(record)})
+    assert commands_in(screen) == {f"meshctl dns --move {domain}" for domain in DOMAINS}
+    assert screen.count("cannot tell") == 1

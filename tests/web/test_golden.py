@@ -33,6 +33,13 @@ def test_an_offline_home_is_drawn_as_failing_instead_of_its_relays(site):
     assert "<p class='end bad'>" in diagram
 
 
+def test_a_warning_for_three_domains_is_shown_once(site):
+    domains = ["a.example", "b.example", "c.example"]
+    site.status["warnings"] = [{"code": "mx_sts_former_relay", "domain": each} for each in domains]
+    page = site.request("/").text
+    assert page.count("could take over that name") == 1 and ", ".join(domains) in page
+
+
 def test_page_markup(site):
     def add(title):
         pages.append(markup(site))
