@@ -434,3 +434,22 @@ def test_stalwart_gets_an_address_outside_loopback_and_a_warning(setup):
     output = setup.run("--server", "stalwart")
     assert "address 169.254.25.25, port 925" in output and "35 unknown recipients" in output
     assert "Before version 0.16, Stalwart needs a DNS name" in output and "rate limits" in output
+
+
+OWN_VPS = {"domains": [], "friends": ["luz"]}
+
+
+@pytest.mark.parametrize(
+    "chosen, other, warns",
+    [
+        (["vps"], {"domains": ["ana.example"]}, False),
+        (["vps", "ana"], {}, False),
+        (["vps", "ana"], {"domains": ["ana.example"]}, True),
+        (["ana"], {"friends": ["luz", "eva"]}, True),
+        (["ana"], {"has_dynamic_address": True}, True),
+    ],
+)
+def test_warns_of_unsigned_bounces_only_at_a_friends_exit(setup, chosen, other, warns):
+    setup.write(**{"answer.members": [offer("vps", **OWN_VPS), offer("ana", **OWN_VPS | other)]})
+    output = setup.run(*chosen)
+    assert "differs from sending directly" in output and ("At a friend's exit" in output) == warns
