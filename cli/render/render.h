@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Renderers: each function turns one of meshd's responses (doc/dev/control-protocol.md) into text.
+ * Renderers: each function turns one of meshd's responses (doc/meshctl.schema.json) into text.
  *
  * They only format their input, so tests/cli/test_screens.py can run them on saved responses. They do not
  * escape control characters; the caller passes their output through print_escaped().
