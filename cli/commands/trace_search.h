@@ -14,9 +14,12 @@ enum search_kind {
 	SEARCH_ADDRESS,  /* a whole address, or "@DOMAIN" */
 };
 
+enum { SEARCH_FOLDED_SIZE = 1024 }; /* decomposition makes text longer */
+
 struct search {
 	char text[QUEUED_ADDRESS_SIZE];    /* as typed, without angle brackets */
 	char address[QUEUED_ADDRESS_SIZE]; /* as from queue_read_address(); "" for a fragment */
+	char folded[SEARCH_FOLDED_SIZE];   /* `text` without case or accents */
 	enum search_kind kind;
 	time_t since;
 	bool is_truncated; /* older matches were omitted */
@@ -28,7 +31,7 @@ bool search_read(const struct cli *cli, struct search *out);
 /* Tests an envelope address, or the address in a From header. */
 bool search_matches_address(const struct search *search, const char *address);
 
-/* Tests the display name in a From header. */
+/* Tests the display name in a From header, ignoring case, accents and the order of words. */
 bool search_matches_name(const struct search *search, const char *name);
 
 /* Tests a Message-ID, a queue ID or a quarantine ID. These match only in full. */

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "store/codec/headers.h"
 
+#include <fnmatch.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <time.h>
 
 #include <sodium.h>
-#include <unistr.h>
+#include <uniconv.h>
 
+#include "proto/util/alloc.h"
 #include "proto/util/buffer.h"
 #include "store/codec/unicode.h"
 
@@ -74,41 +77,102 @@ static size_t decode_q(const char *text, uint8_t *out)
 	return length;
 }
 
-static void append_as_utf8(struct buffer *out, const char *charset, struct bytes text)
+/*
+ * Returns iconv's name for a character set that mail uses, or else nullptr. Without this list, a sender could
+ * make us load any of the C library's 250 converters.
+ */
+static const char *converter_for(const char *charset)
 {
-	bool is_utf8 = strcasecmp(charset, "utf-8") == 0;
-	bool is_latin1 = strcasecmp(charset, "iso-8859-1") == 0 || strcasecmp(charset, "windows-1252") == 0;
+	static const struct {
+		const char *pattern, *converter; /* by default, the converter has the same name */
+	} known[] = {
+	        /* Mail programs give these names to larger sets. */
+	        {"iso-8859-1", "CP1252"},
+	        {"iso-8859-8-i", "ISO-8859-8"},
+	        {"gb*", "GB18030"},
+	        {"ks_c_5601-1987", "CP949"},
+	        {"shift?jis", "CP932"},
 
-	for (size_t i = 0; i < text.length; i++) {
-		uint8_t byte = text.data[i], encoded[2];
+	        {"iso*8859-*", nullptr},
+	        {"latin?", nullptr},
+	        {"windows-*", nullptr},
+	        {"cp125?", nullptr},
+	        {"koi8-?", nullptr},
+	        {"big5*", nullptr},
+	        {"euc-??", nullptr},
+	        {"iso-2022-jp", nullptr},
+	        {"tis-620", nullptr},
+	};
 
-		if (byte < 0x80 || is_utf8)
-			buffer_append(out, &byte, 1);
-		else if (is_latin1)
-			buffer_append(out, encoded, (size_t)u8_uctomb(encoded, byte, sizeof encoded));
-		else
-			buffer_append(out, "?", 1);
+	for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
+		if (fnmatch(known[i].pattern, charset, FNM_CASEFOLD | FNM_PATHNAME) == 0)
+			return known[i].converter != nullptr ? known[i].converter : charset;
 	}
+	return nullptr;
 }
 
-/* If `text` begins with an encoded word, appends its content and returns its length. Otherwise returns 0. */
-static size_t decode_word(const char *text, struct buffer *out)
+/* Text in an unknown character set is taken to be UTF-8, which preserves at least its ASCII. */
+static void append_as_utf8(struct buffer *out, const char *charset, struct bytes text)
 {
-	char charset[CHARSET_SIZE], encoding[2], encoded[FIELD_SIZE];
-	uint8_t decoded[FIELD_SIZE];
+	const char *converter = converter_for(charset);
+	uint8_t *converted = nullptr;
 	size_t length = 0;
+
+	if (converter != nullptr && text.length > 0)
+		converted = u8_conv_from_encoding(converter, iconveh_question_mark, (const char *)text.data,
+		        text.length, nullptr, nullptr, &length);
+	if (converted != nullptr)
+		text = bytes_of(converted, length);
+	buffer_append(out, text.data, text.length);
+	free(converted);
+}
+
+struct encoded_word {
+	char charset[CHARSET_SIZE];
+	uint8_t content[FIELD_SIZE];
+	size_t length;
+};
+
+/* If `text` begins with an encoded word, decodes it and returns its length. Otherwise returns 0. */
+static size_t decode_word(const char *text, struct encoded_word *out)
+{
+	char encoding[2], encoded[FIELD_SIZE];
 	int used = 0;
 
-	if (sscanf(text, "=?%40[^? ]?%1[BbQq]?%1023[^? ]?=%n", charset, encoding, encoded, &used) != 3 ||
+	if (sscanf(text, "=?%40[^? ]?%1[BbQq]?%1023[^? ]?=%n", out->charset, encoding, encoded, &used) != 3 ||
 	        used == 0)
 		return 0;
+	out->charset[strcspn(out->charset, "*")] = '\0'; /* drops the language (RFC 2231 5) */
 	if (strcasecmp(encoding, "q") == 0)
-		length = decode_q(encoded, decoded);
-	else if (sodium_base642bin(decoded, sizeof decoded, encoded, strlen(encoded), "=", &length, NULL,
-	                 sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
+		out->length = decode_q(encoded, out->content);
+	else if (sodium_base642bin(out->content, sizeof out->content, encoded, strlen(encoded), "=",
+	                 &out->length, NULL, sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0)
 		return 0;
-	append_as_utf8(out, charset, bytes_of(decoded, length));
 	return (size_t)used;
+}
+
+/*
+ * Appends the encoded words at the start of `text` that share a character set, and returns their length. They
+ * are converted together, because some programs split a character between two words.
+ */
+static size_t decode_words(const char *text, struct buffer *out)
+{
+	struct encoded_word run, next;
+	size_t end = decode_word(text, &run);
+
+	while (end > 0) {
+		size_t blanks = strspn(text + end, " "), used = decode_word(text + end + blanks, &next);
+
+		if (used == 0 || strcasecmp(next.charset, run.charset) != 0 ||
+		        next.length > sizeof run.content - run.length)
+			break;
+		memcpy(run.content + run.length, next.content, next.length);
+		run.length += next.length;
+		end += blanks + used;
+	}
+	if (end > 0)
+		append_as_utf8(out, run.charset, bytes_of(run.content, run.length));
+	return end;
 }
 
 static void decode_field(const char *text, struct buffer *out)
@@ -117,7 +181,7 @@ static void decode_field(const char *text, struct buffer *out)
 
 	while (*text != '\0') {
 		size_t blanks = drops_blanks ? strspn(text, " ") : 0;
-		size_t used = decode_word(text + blanks, out);
+		size_t used = decode_words(text + blanks, out);
 
 		drops_blanks = used > 0;
 		if (used > 0 || (blanks > 0 && out->length == 0))
@@ -159,13 +223,16 @@ void subject_extract(struct bytes start, char out[SUBJECT_SIZE])
 	copy_decoded(field, out, SUBJECT_SIZE);
 }
 
-/* Returns the first `wanted` outside quoted strings and comments (RFC 5322 3.2), or NULL. */
-static char *find_unquoted(char *text, char wanted)
+/*
+ * Returns the first `wanted` outside quoted strings and comments (RFC 5322 3.2), or NULL. If one of those is
+ * never closed, returns the last `wanted` anywhere.
+ */
+static char *find_unquoted(char *field, char wanted)
 {
 	bool is_quoted = false;
 	unsigned depth = 0;
 
-	for (; *text != '\0'; text++) {
+	for (char *text = field; *text != '\0'; text++) {
 		if (*text == '\\' && text[1] != '\0')
 			text++;
 		else if (*text == '"' && depth == 0)
@@ -177,40 +244,69 @@ static char *find_unquoted(char *text, char wanted)
 		else if (*text == wanted && !is_quoted && depth == 0)
 			return text;
 	}
-	return NULL;
+	return is_quoted || depth > 0 ? strrchr(field, wanted) : NULL;
 }
 
-/* Copies the first "<LEFT@RIGHT>" or bare LEFT@RIGHT in `field`, and leaves only the text before it there. */
-static void take_address(char *field, char out[HEADER_ADDRESS_SIZE])
+/*
+ * Copies the first "<LEFT@RIGHT>" or bare LEFT@RIGHT in `field`, and leaves only the text before it there.
+ * Returns the text after it.
+ */
+static char *take_address(char *field, char out[HEADER_ADDRESS_SIZE])
 {
-	char *start = find_unquoted(field, '<');
+	char *start = find_unquoted(field, '<'), *end;
 
 	out[0] = '\0';
 	if (start != NULL) {
-		copy_shown(bytes_of(start + 1, strcspn(start + 1, ">")), out, HEADER_ADDRESS_SIZE);
+		end = start + strcspn(start, ">");
+		copy_shown(bytes_of(start + 1, (size_t)(end - start - 1)), out, HEADER_ADDRESS_SIZE);
 	} else {
 		start = find_unquoted(field, '@');
 		if (start == NULL)
-			return;
+			return field + strlen(field);
 		while (start > field && strchr(" :)", start[-1]) == NULL)
 			start--;
-		copy_shown(bytes_of(start, strcspn(start, " ,;(")), out, HEADER_ADDRESS_SIZE);
+		end = start + strcspn(start, " ,;(");
+		copy_shown(bytes_of(start, (size_t)(end - start)), out, HEADER_ADDRESS_SIZE);
 	}
 	*start = '\0';
+	return end;
+}
+
+/* Returns `text` without the blanks and quotes around it. */
+static const char *trim_name(char *text)
+{
+	for (size_t length = strlen(text); length > 0 && strchr(" \"", text[length - 1]) != NULL; length--)
+		text[length - 1] = '\0';
+	return text + strspn(text, " \"");
+}
+
+/* Returns the content of the comment that directly follows an address, or "". */
+static const char *take_comment(char *after_address)
+{
+	char *start = after_address + strspn(after_address, "> "), *end = strrchr(start, ')');
+
+	if (*start != '(')
+		return "";
+	if (end != nullptr)
+		*end = '\0';
+	return trim_name(start + 1);
 }
 
 struct message_identity identity_extract(struct bytes start)
 {
 	struct message_identity identity = {.from = ""};
-	char field[FIELD_SIZE];
+	char field[FIELD_SIZE], name[FIELD_SIZE];
 
 	find_field(start, "Message-ID:", field);
 	take_address(field, identity.message_id);
+	if (identity.message_id[0] == '\0') /* it has neither brackets nor "@" */
+		copy_shown(text_bytes(trim_name(field)), identity.message_id, sizeof identity.message_id);
 	find_field(start, "From:", field);
-	take_address(field, identity.from);
-	for (size_t length = strlen(field); length > 0 && strchr(" \"", field[length - 1]) != NULL; length--)
-		field[length - 1] = '\0';
-	copy_decoded(field + strspn(field, " \""), identity.from_name, sizeof identity.from_name);
+	const char *comment = take_comment(take_address(field, identity.from)), *phrase = trim_name(field);
+
+	snprintf(name, sizeof name, phrase[0] != '\0' && comment[0] != '\0' ? "%s (%s)" : "%s%s", phrase,
+	        comment);
+	copy_decoded(name, identity.from_name, sizeof identity.from_name);
 	return identity;
 }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Extracts headers from an untrusted message, each as one line that is safe to display. No I/O.
+ * Extracts headers from an untrusted message, each as one line that is safe to display.
  *
- * UTF-8 and Latin-1 encoded words (RFC 2047) are decoded; for other character sets, only ASCII is kept.
- * iconv(3) is avoided because it would load modules chosen by the sender.
+ * Encoded words (RFC 2047) are converted to UTF-8. The only I/O is that iconv(3) loads its modules.
  */
 #pragma once
 
@@ -23,7 +22,7 @@ enum {
 /* What a person knows a message by. A field is "" if the message lacks it. */
 struct message_identity {
 	char from[HEADER_ADDRESS_SIZE];       /* the first address in the From header */
-	char from_name[DISPLAY_NAME_SIZE];    /* its display name */
+	char from_name[DISPLAY_NAME_SIZE];    /* its display name, and a comment after it */
 	char message_id[HEADER_ADDRESS_SIZE]; /* without angle brackets */
 };
 

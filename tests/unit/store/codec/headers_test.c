@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "proto/util/alloc.h"
 #include "store/codec/headers.h"
 
 static const char *subject_of(const char *message)
@@ -40,9 +41,39 @@ static void decodes_words_in_utf_8_and_latin_1(void **state)
 	(void)state;
 	assert_string_equal(shown("=?UTF-8?Q?a=C3=B1o_=3D=zz=?="), "a\xc3\xb1o ==zz=");
 	assert_string_equal(shown("=?utf-8?b?YcOxbw==?="), "a\xc3\xb1o");
-	assert_string_equal(shown("=?ISO-8859-1?q?=F1?=  =?windows-1252?Q?=A1?= x =?koi8-r?Q?a=80=F1?="),
-	        "\xc3\xb1\xc2\xa1 x a?"
-	        "?");
+	assert_string_equal(
+	        shown("=?ISO-8859-1?q?=F1?=  =?windows-1252?Q?=A1?= x =?koi8-r?Q?a=F1?="), "ñ¡ x aЯ");
+}
+
+static void converts_the_character_sets_of_mail(void **state)
+{
+	static const char *const cases[][2] = {
+	        {"=?ISO-8859-15?Q?=A6=E1rka_=A4?=", "Šárka €"},
+	        {"=?iso-8859-1?Q?O=92Neil?=", "O’Neil"},
+	        {"=?iso-8859-2*pl?Q?=A3ukasz?=", "Łukasz"},
+	        {"=?KOI8-R?B?6dfBzg==?=", "Иван"},
+	        {"=?windows-1251?Q?=C8=E2=E0=ED?=", "Иван"},
+	        {"=?windows-1255?Q?=E3=EF?=", "דן"}, /* this converter holds back the last letter */
+	        {"=?gb2312?B?zfU=?=", "王"},
+	        {"=?ks_c_5601-1987?B?seg=?=", "김"},
+	        {"=?ISO-2022-JP?B?GyRCOzMbKEI=?= =?ISO-2022-JP?B?GyRCRUQbKEI=?=", "山田"},
+	        {"=?utf8?Q?=C3=B1?=", "ñ"},
+	        /* A character that is split between words */
+	        {"=?utf-8?Q?Garc=C3?= =?UTF-8?B?rWE=?=", "García"},
+	        {"=?Shift_JIS?Q?=8E?=\n =?Shift_JIS?Q?R?=", "山"},
+	        /* Invalid bytes, and character sets that are unknown or not for mail */
+	        {"=?Shift_JIS?Q?a=8E?=", "a"},
+	        {"=?windows-1252?Q?a=81b=00c?=", "a?b?c"},
+	        {"=?x-unknown?Q?Garc=EDa?=", "Garc?a"},
+	        {"=?windows-9?Q?Garc=C3=ADa?=", "García"},
+	        {"=?IBM037?Q?a=C1?=", "a?"},
+	        {"=?windows-1251//IGNORE?Q?a=C8?=", "a?"},
+	        {"=?*?Q?a?= =?koi8-r?B?=?=", "a"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
+		assert_string_equal(shown(cases[i][0]), cases[i][1]);
 }
 
 static void leaves_malformed_encoded_word_unchanged(void **state)
@@ -91,7 +122,14 @@ static void finds_the_address_and_name_in_from(void **state)
 {
 	static const char *const cases[][3] = {
 	        {"From: a@b\n", "a@b", ""},
-	        {"from:a@b (Ana <c@d>), e@f\n", "a@b", ""},
+	        {"from:a@b (Ana <c@d>), e@f\n", "a@b", "Ana <c@d>"},
+	        {"From: a@b(=?iso-8859-15?Q?=C1ngela?= (ventas))\n", "a@b", "Ángela (ventas)"},
+	        {"From: \"Ventas\" <a@b> (Ana\n", "a@b", "Ventas (Ana)"},
+	        {"From: a@b, c@d (Eva)\n", "a@b", ""},
+	        {"From: \"Ana Gil <a@b>\n", "a@b", "Ana Gil"},
+	        {"From: c@d\" <a@b>\n", "a@b", "c@d"},
+	        {"From: \"Ana a@b\n", "a@b", "Ana"},
+	        {"From: Ana :( <a@b>\n", "a@b", "Ana :("},
 	        {"From: (x (y) <c@d>) <a@b>\n", "a@b", "(x (y) <c@d>)"},
 	        {"From: \"Gil, <c@d>\"\n\t<a@b>\n", "a@b", "Gil, <c@d>"},
 	        {"From: =?utf-8?Q?T=C3=ADa=0A?= <a@b>\n", "a@b",
@@ -117,6 +155,8 @@ static void bounds_the_message_id(void **state)
 
 	(void)state;
 	assert_string_equal(identity.message_id, "1@b");
+	identity = identity_extract(text_bytes("Message-ID: 1.b \n"));
+	assert_string_equal(identity.message_id, "1.b");
 	snprintf(message, sizeof message, "Message-ID: <%01500d@b>\n", 1);
 	identity = identity_extract(text_bytes(message));
 	assert_int_equal(strlen(identity.message_id), HEADER_ADDRESS_SIZE - 1);
@@ -170,5 +210,5 @@ static void finds_the_domain_of_each_signature(void **state)
 UNIT_MAIN(T(finds_the_domain_of_each_signature), T(finds_the_address_and_name_in_from),
         T(bounds_the_message_id), T(reads_the_time_of_the_first_received_header),
         T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
-        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
-        T(truncates_long_subject_at_character_boundary))
+        T(converts_the_character_sets_of_mail), T(leaves_malformed_encoded_word_unchanged),
+        T(replaces_terminal_and_bidi_control_characters), T(truncates_long_subject_at_character_boundary))
