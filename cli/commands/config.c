@@ -95,10 +95,7 @@ static bool read_line(const struct cli *cli, char line[LINE_SIZE])
 		        line + used, LINE_SIZE - used, "%s%s", i > 0 ? " " : "", cli->argv[i]);
 	if (cli->argc > 1)
 		setting_to_ascii(cli->argv[0], line + value_offset, LINE_SIZE - value_offset);
-	if (used < LINE_SIZE && strpbrk(line, "\n#") == NULL)
-		return true;
-	fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"), cli->argv[0]);
-	return false;
+	return setting_check_text(cli->argv[0], line, used < LINE_SIZE);
 }
 
 /*

@@ -72,9 +72,8 @@ static enum exit_status apply_option(const struct cli *cli, struct answers *answ
 	struct config_error error;
 	char value[VALUE_SIZE];
 
-	if (strpbrk(typed, "\n#") != NULL || strlen(typed) >= VALUE_SIZE)
-		return fail_as(ERROR_INVALID_VALUE, "", _("the value of %s must be one short line without #"),
-		        setting);
+	if (!setting_check_text(setting, typed, strlen(typed) < VALUE_SIZE))
+		return EXIT_USAGE;
 	snprintf(value, sizeof value, "%s", typed);
 	setting_to_ascii(setting, value, sizeof value);
 	if (value[0] != '\0' && !is_valid_setting(setting, value, &error))

@@ -54,6 +54,9 @@ void edit_append(struct edit *edit, enum config_file file, const char *line);
  */
 void setting_to_ascii(const char *setting, char *value, size_t size);
 
+/* Prints an error and returns false unless `text` fits, and has no line break or comment. */
+bool setting_check_text(const char *setting, const char *text, bool fits);
+
 struct friend_line {
 	char text[KEYLINE_BYTES_MAX];
 };

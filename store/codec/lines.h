@@ -34,7 +34,14 @@ bool lines_are_utf16(struct bytes text);
 /* Reads the next line without its line end, even if it is empty or a comment. Returns false at the end. */
 bool lines_next_raw(struct lines *lines, struct bytes *out);
 
-/* Splits the next non-empty line into fields, ignoring any "#" comment. Returns false at the end. */
+/*
+ * Returns the part of `line` before the "#" that begins a comment. Paths and commands may contain "#", so
+ * from the first field that begins with "/", a comment needs a blank before or after its "#", and "\#" is no
+ * comment.
+ */
+struct bytes line_without_comment(struct bytes line);
+
+/* Splits the next non-empty line into fields, ignoring any comment. Returns false at the end. */
 bool lines_next(struct lines *lines, struct line *out);
 
 /* Removes the first line from `text` and returns it without its line feed. Only LF ends this line. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "store/codec/lines.h"
 #include "store/os/file.h"
 
 enum { SEED_DIGITS = 2 * crypto_sign_SEEDBYTES };
@@ -19,8 +20,10 @@ enum result identity_load(const struct paths *paths, uint8_t public_key[KEY_SIZE
 
 	if (text == NULL)
 		return RESULT_IO;
-	bool is_valid = strcspn(text, "\n") == SEED_DIGITS &&
-	                sodium_hex2bin(seed, sizeof seed, text, SEED_DIGITS, NULL, NULL, NULL) == 0;
+	struct lines lines = lines_of(text_bytes(text));
+	struct line line;
+	bool is_valid =
+	        lines_next(&lines, &line) && line.count == 1 && field_hex(line.fields[0], seed, sizeof seed);
 
 	if (is_valid)
 		crypto_sign_seed_keypair(public_key, secret != NULL ? secret : unwanted_secret, seed);

@@ -116,9 +116,10 @@ static bool add_address(struct recipients_reader *reader, char *word)
 		mentions = add_other_domain(reader, domain.text);
 	mentions->has_list |= !reader->is_table_value;
 	domain_list_add(&reader->line_parts, text_bytes(local_part));
-	/* A list cannot hold a name such as "josé", which relays accept anyway (SPEC 8.10). */
+	/* A list cannot hold a name such as "josé" or "a#b", which relays accept anyway (SPEC 8.10). */
 	if (local_part_check(local_part, strlen(local_part)) != RESULT_OK)
-		return !mentions->is_local || !text_is_ascii(local_part);
+		return !mentions->is_local || !text_is_ascii(local_part) ||
+		       strchr(local_part, '#') != nullptr;
 	domain_list_add(&mentions->local_parts, text_bytes(local_part));
 	/* A spreadsheet marks text with an apostrophe, but a name may also begin with one. */
 	if (local_part[0] == '\'' && local_part[1] != '\0')
@@ -189,6 +190,30 @@ static bool declares_domain(const struct recipients_reader *reader, const struct
 	return mentions != NULL && mentions->is_local;
 }
 
+/* Splits a line without its comment. A "#" inside a local part, as in "a#b@luz.example", begins none. */
+static struct line split_line(struct bytes raw)
+{
+	const char *start = (const char *)raw.data, *end = start + raw.length;
+	const char *comment = nullptr; /* the first "#" in this word */
+	bool is_word_start = true, is_domain = false;
+	struct line line;
+
+	for (const char *at = start; at < end; at++) {
+		bool is_separator = strchr(" \t,;<>", *at) != nullptr;
+
+		if (*at == '#' && comment == nullptr)
+			comment = at;
+		if (comment != nullptr && (is_word_start || is_domain || is_separator))
+			break;
+		if (*at == '@')
+			comment = nullptr;
+		is_domain = *at == '@' || (is_domain && !is_separator);
+		is_word_start = is_separator;
+	}
+	line_split(start, comment != nullptr ? comment : end, &line);
+	return line;
+}
+
 static bool read_line(struct recipients_reader *reader, const struct line *line)
 {
 	char *text = simplify(line), *rest;
@@ -250,7 +275,7 @@ struct recipients_result recipients_file_parse(struct bytes text, const struct d
 {
 	struct recipients_result result = {.problem = RECIPIENTS_OK};
 	struct lines lines = lines_of(text);
-	struct line line;
+	struct bytes raw;
 
 	if (lines_are_utf16(text))
 		return (struct recipients_result){.problem = RECIPIENTS_FILE_UTF16};
@@ -262,7 +287,9 @@ struct recipients_result recipients_file_parse(struct bytes text, const struct d
 		*mentions = (struct mentions){.domain = domains->names[i], .is_local = true};
 	}
 	sorted_sort(reader.domains, reader.count, sizeof *reader.domains, by_first_text);
-	while (result.problem == RECIPIENTS_OK && lines_next(&lines, &line)) {
+	while (result.problem == RECIPIENTS_OK && lines_next_raw(&lines, &raw)) {
+		const struct line line = split_line(raw);
+
 		if (!read_line(&reader, &line))
 			result = (struct recipients_result){
 			        .problem = RECIPIENTS_BAD_LINE, .line = lines.number};

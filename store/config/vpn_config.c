@@ -63,8 +63,8 @@ static struct vpn_key decode_key(const char *text, enum vpn_kind kind)
 	struct vpn_key key = {.length = 0};
 
 	if (text == NULL ||
-	        sodium_base642bin(key.bytes, sizeof key.bytes, text, strcspn(text, "-"), "\n", &key.length,
-	                NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+	        sodium_base642bin(key.bytes, sizeof key.bytes, text, strcspn(text, "-"), " \t\r\n",
+	                &key.length, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
 	        vpn_kind_of_key(key.length) != kind)
 		return (struct vpn_key){.length = 0};
 	return key;

@@ -551,9 +551,9 @@ def test_local_relay_probe_reports_up_deferring_or_down(job, pin, configure):
 def test_runs_alert_command_and_falls_back_to_mail(job, configure):
     script, received = f"{sandbox.SCRATCH}/notify", []
     sandbox.write(script, f'#!/bin/sh\necho "$* $MESHD_ALERT $MESHD_SUBJECT" >{script}.out\nexit $1\n', 0o755)
-    configure(f"alert_command {script} 0 now")
+    configure(f"alert_command {script} 0 a#b \\#c #comment")
     assert job("alert", subjects=["ana.test"], kind="resolved") == {"used_fallback": False}
-    assert sandbox.read(f"{script}.out").startswith("0 now resolved [RESOLVED ana.test] ")
+    assert sandbox.read(f"{script}.out").startswith("0 a#b #c resolved [RESOLVED ana.test] ")
     configure(f"alert_command {script} 1")
     with serving(scripted({}, received), "127.0.0.1"):
         assert job("alert", subjects=["ana.test"], kind="firing") == {"used_fallback": True}

@@ -136,7 +136,7 @@ def test_port_is_open_only_while_there_is_a_password(home, ana):
 
 def test_password_change_closes_existing_sessions(home, ana):
     old = log_in()
-    set_password(PASSWORD[::-1])
+    set_password(f"\ufeff{PASSWORD[::-1]} \r")
     assert old.sock.recv(1) == b""
     assert authenticate(connect(), PASSWORD) == 454
     assert authenticate(connect(), PASSWORD[::-1]) == 235

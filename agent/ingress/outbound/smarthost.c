@@ -13,6 +13,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/token_bucket.h"
+#include "store/codec/lines.h"
 #include "store/os/file.h"
 
 /*
@@ -139,6 +140,22 @@ static struct reason update_listeners(struct ingress *ingress, bool is_open)
 
 /* --- The secrets --- */
 
+/* Returns the first line of `text` without a byte order mark or the blanks around it. */
+static const char *trim_first_line(char *text)
+{
+	struct lines lines = lines_of(text_bytes(text));
+	struct bytes line;
+
+	if (!lines_next_raw(&lines, &line))
+		return text;
+	char *start = text + (line.data - (const uint8_t *)text), *end = start + line.length;
+
+	while (end > start && (end[-1] == ' ' || end[-1] == '\t'))
+		end--;
+	*end = '\0';
+	return start + strspn(start, " \t");
+}
+
 /* Reads the password. Returns the reason if the file is unusable; a missing file is not an error. */
 static struct reason read_password(const struct paths *paths, struct smarthost_password *password)
 {
@@ -149,7 +166,7 @@ static struct reason read_password(const struct paths *paths, struct smarthost_p
 	*password = (struct smarthost_password){""};
 	if (text == NULL)
 		return errno == ENOENT ? NO_REASON : reason_about(path.text, text_reason(strerror(errno)));
-	is_valid = smarthost_password_parse(text, password);
+	is_valid = smarthost_password_parse(trim_first_line(text), password);
 	free(text);
 	return is_valid ? NO_REASON : reason_about(path.text, text_reason("malformed"));
 }

@@ -26,7 +26,7 @@ enable_role() {
 }
 
 configured_exits() {
-	awk '$1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
+	awk '{ sub(/[#\r].*/, "") } $1 == "exit" { print $2 }' "$etc/meshd.conf" | xargs
 }
 
 # write_exits FILE [NAME...]: replaces the `exit` lines in FILE (a meshd.conf) with one line per NAME.

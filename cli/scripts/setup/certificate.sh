@@ -37,8 +37,9 @@ request_chain() {
 	openssl req -new -key "$1" -subj "/CN=$(host_names | head -n 1)" -addext "subjectAltName=${names%,}" \
 		-out "$state/request.pem" || return 1
 	chain=$state/certificates/$(host_names | head -n 1).crt
+	lego_options=$(meshctl read-file -- "$acme_options" 2>"$state/log") || return 1
 	# shellcheck disable=SC2046 # split into words
-	lego --path "$state" --csr "$state/request.pem" $(sed 's/#.*//' "$acme_options") run \
+	lego --path "$state" --csr "$state/request.pem" $(printf '%s\n' "$lego_options" | sed 's/#.*//') run \
 		>"$state/log" 2>&1 || return 1
 	# A certificate for the wrong key would break TLS on port 25.
 	[ "$(openssl x509 -in "$chain" -noout -pubkey)" = "$(openssl pkey -in "$1" -pubout)" ] &&

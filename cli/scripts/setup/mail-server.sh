@@ -145,7 +145,8 @@ find_mail_server() {
 
 # home_options: prints the options after the port in the `home` setting, each preceded by a space.
 home_options() {
-	awk '$1 == "home" { for (i = 4; i <= NF && $i !~ /^#/; i++) printf " %s", $i }' "$etc/meshd.conf"
+	awk '{ sub(/[#\r].*/, "") } $1 == "home" { for (i = 4; i <= NF; i++) printf " %s", $i }' \
+		"$etc/meshd.conf"
 }
 
 # is_proxy_allowed: succeeds if the operator accepts that the server cannot see senders' addresses.

@@ -21,6 +21,28 @@ static void skips_blank_lines_and_comments_but_counts_them(void **state)
 	assert_false(lines_next(&none, &line));
 }
 
+static void a_path_or_command_may_contain_a_number_sign(void **state)
+{
+	static const char *const cases[][2] = {
+	        {"relay yes#note", "relay yes"},
+	        {"name a\\#b", "name a\\"},
+	        {"test_networks 192.0.2.0/24#lab", "test_networks 192.0.2.0/24"},
+	        {"#alert_command /a#b", ""},
+	        {"alert_command /a #note", "alert_command /a "},
+	        {"alert_command /a b# note", "alert_command /a b"},
+	        {"alert_command /a b##\tnote", "alert_command /a b"},
+	        {"alert_command /c#/a https://a.test/#b\t# note", "alert_command /c#/a https://a.test/#b\t"},
+	        {"alert_command /a 12#", "alert_command /a 12#"},
+	        {"alert_command /a \\#ops 12\\# b #note", "alert_command /a \\#ops 12\\# b "},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		if (!field_is(line_without_comment(text_bytes(cases[i][0])), cases[i][1]))
+			fail_msg("%s", cases[i][0]);
+	}
+}
+
 static void reads_any_line_end_and_skips_byte_order_marks(void **state)
 {
 	struct lines lines = lines_of(text_bytes("\ufeffa # comment\rb\r\nc\n\ufeffd\r"));
@@ -85,7 +107,8 @@ static void hex_must_have_exact_length(void **state)
 	assert_false(field_hex(text_bytes("0axx"), bytes, 2));
 }
 
-UNIT_MAIN(T(skips_blank_lines_and_comments_but_counts_them), T(reads_any_line_end_and_skips_byte_order_marks),
+UNIT_MAIN(T(a_path_or_command_may_contain_a_number_sign), T(skips_blank_lines_and_comments_but_counts_them),
+        T(reads_any_line_end_and_skips_byte_order_marks),
         T(recognizes_utf16_with_or_without_a_byte_order_mark),
         T(the_last_field_takes_the_rest_of_a_long_line), T(number_must_be_plain_decimal_and_in_range),
         T(hex_must_have_exact_length))

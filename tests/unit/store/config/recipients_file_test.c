@@ -81,6 +81,9 @@ static void ordinary_forms_give_the_same_list_as_a_clean_file(void **state)
 	        "ana@luz.test: marta\nmailto:eva@luz.test",
 	        "- ana@luz.test\n•eva@luz.test",
 	        "ana@luz.test\neva@luz.test\nx@other.test\njosé@luz.test",
+	        "a#b@luz.test,ana@luz.test\npepe#ext#@luz.test, eva@luz.test",
+	        "ana@luz.test#pepe@luz.test\neva@luz.test,#rosa@luz.test\n#marta@luz.test",
+	        "ana@luz.test Ana#old pepe@luz.test\neva@luz.test Eva#old",
 	        "1 2 3 4 5 6 7 8 9 10 11 12 13 <ana@luz.test>\t<eva@luz.test>",
 	};
 
