@@ -42,7 +42,7 @@ enum exit_status become_ingress_user(const struct cli *cli)
 	return EXIT_OK;
 }
 
-bool count_quarantined(const struct cli *cli, unsigned *count)
+static bool count_in_area(const struct cli *cli, enum quarantine_area area, unsigned *count)
 {
 	struct quarantine_ids ids;
 	struct stat directory;
@@ -54,7 +54,7 @@ bool count_quarantined(const struct cli *cli, unsigned *count)
 	/* The caller still needs root, so this gives it up only to read the names in one directory. */
 	if (seteuid(directory.st_uid) != 0)
 		return false;
-	bool is_read = quarantine_read_ids(&cli->paths, AREA_HELD, &ids);
+	bool is_read = quarantine_read_ids(&cli->paths, area, &ids);
 	int error = errno;
 
 	INVARIANT(seteuid(user) == 0);
@@ -62,6 +62,16 @@ bool count_quarantined(const struct cli *cli, unsigned *count)
 	*count = ids.count;
 	errno = error;
 	return is_read;
+}
+
+bool count_quarantined(const struct cli *cli, unsigned *count)
+{
+	return count_in_area(cli, AREA_HELD, count);
+}
+
+bool count_released(const struct cli *cli, unsigned *count)
+{
+	return count_in_area(cli, AREA_RELEASED, count);
 }
 
 /* --- list --- */

@@ -88,6 +88,9 @@ enum exit_status become_ingress_user(const struct cli *cli);
 /* Counts the quarantined messages. On failure, sets errno. Also in commands/quarantine.c. */
 [[nodiscard]] bool count_quarantined(const struct cli *cli, unsigned *count);
 
+/* Likewise counts the copies of released messages. */
+[[nodiscard]] bool count_released(const struct cli *cli, unsigned *count);
+
 /* The valid values of PART in `meshctl setup PART`. Ends with NULL. */
 extern const char *const setup_parts[];
 

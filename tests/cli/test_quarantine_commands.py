@@ -292,13 +292,21 @@ def test_damaged_envelope_is_not_an_empty_quarantine(server, quarantine):
     assert server.ok("quarantine", "list").startswith("2 messages in")
 
 
-def test_released_copies_count_only_for_deletion(server, quarantine):
+def test_released_copies_count_only_where_they_would_be_deleted(server, quarantine):
     (quarantine / "envelopes").rename(quarantine / "released-envelopes")
     (quarantine / "new").rename(quarantine / "released")
     assert "leaves out" not in server.ok("backup", server.prefix / "backup.tar")
-    assert "and its volume" in server.ok("leave", MESHD_IN_IMAGE="yes")
+    assert "released" not in server.ok("leave")
+    screen = server.ok("leave", MESHD_IN_IMAGE="yes")
+    assert "copies of 2 released messages" in screen and "and its volume" not in screen
     assert "2 released messages are selected" in server.run("quarantine", "delete", "--all")[1]
     assert (quarantine / "released" / WHOLE["id"]).exists()
+    (delete,) = re.findall(r"meshctl (quarantine .*)", screen)
+    server.ok(*delete.split(), "--yes")
+    assert "and its volume" in server.ok("leave", MESHD_IN_IMAGE="yes")
+    (quarantine / "released-envelopes").rmdir()
+    (quarantine / "released-envelopes").touch()  # so that it cannot be listed
+    assert "and its volume" not in server.ok("leave", MESHD_IN_IMAGE="yes")
 
 
 def test_logs_each_deleted_copy(server, quarantine):
