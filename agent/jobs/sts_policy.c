@@ -25,30 +25,13 @@ static const char *without_wildcard(const char *pattern)
 	return strncmp(pattern, "*.", 2) == 0 ? pattern + 2 : pattern;
 }
 
-/* Checks only the syntax of an "mx" value, which an IPv4 address or a single label also satisfies. */
-static bool is_pattern(const char *pattern)
-{
-	for (const char *label = without_wildcard(pattern);;) {
-		size_t length = strspn(label, "abcdefghijklmnopqrstuvwxyz0123456789-");
-
-		if (length == 0 || label[0] == '-' || label[length - 1] == '-')
-			return false;
-		if (label[length] != '.')
-			return label[length] == '\0';
-		label += length + 1;
-	}
-}
-
-static bool is_number(const char *word)
-{
-	return word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
-}
-
 /* Microsoft derives MX hosts from its customers' domains, so a label may begin with "ab--". */
-static bool is_valid_host(const char *name)
+static bool is_valid_host(const char *name, bool allows_underscore)
 {
 	struct domain_name plain = domain_name_of(text_bytes(name));
 
+	for (char *at = plain.text; allows_underscore && (at = strchr(at, '_')) != nullptr;)
+		*at = 'x';
 	for (char *pair = plain.text; (pair = strstr(pair, "--")) != NULL; pair++) {
 		if (pair != plain.text && pair[-1] != '.')
 			*pair = 'x';
@@ -57,11 +40,11 @@ static bool is_valid_host(const char *name)
 }
 
 /* Returns false if there is no room. An invalid pattern matches no host, so it is skipped. */
-static bool add_pattern(struct tls_audit *tls, const char *pattern, unsigned hosts_max)
+static bool add_pattern(struct tls_audit *tls, const char *pattern, unsigned hosts_max, bool is_at_exit)
 {
 	struct tls_host *host;
 
-	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(without_wildcard(pattern)))
+	if (strlen(pattern) > DOMAIN_LENGTH_MAX || !is_valid_host(without_wildcard(pattern), is_at_exit))
 		return true;
 	host = tls_audit_add_host(tls, pattern, hosts_max);
 	if (host != NULL)
@@ -86,30 +69,14 @@ static uint32_t parse_max_age(const char *word)
 	return seconds < MAX_AGE_MAX_S ? (uint32_t)seconds : MAX_AGE_MAX_S;
 }
 
-/* Returns true if the first word of `text` is `word`. */
-static bool begins_with_word(const char *text, const char *word)
+/* Removes the key from `*line`, even if it is indented or has blanks instead of the colon. */
+static const char *take_loose_key(char **line)
 {
-	text += strspn(text, BLANKS);
-	return strcspn(text, BLANKS) == strlen(word) && strncmp(text, word, strlen(word)) == 0;
-}
+	char *key = *line + strspn(*line, BLANKS), *end = key + strcspn(key, BLANKS ":");
 
-/* Reduces `*value` to its first word. Returns false if that drops anything but a comment. */
-static bool keep_first_word(char **value)
-{
-	*value += strspn(*value, " \t");
-	char *end = *value + strcspn(*value, BLANKS);
-	char next = end[strspn(end, BLANKS)];
-
+	*line = end + strspn(end, BLANKS ":");
 	*end = '\0';
-	return next == '\0' || next == '#';
-}
-
-static void drop_final_dot(char *name)
-{
-	char *dot = strrchr(name, '.');
-
-	if (dot != nullptr && dot[1] == '\0')
-		*dot = '\0';
+	return key;
 }
 
 bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max, bool is_at_exit)
@@ -123,25 +90,28 @@ bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max, bool
 		*letter = (char)tolower((unsigned char)*letter);
 	while (text != NULL) {
 		char *value = strsep(&text, "\n");
-		const char *key = strsep(&value, ":");
-		bool is_one_word = value != NULL && keep_first_word(&value);
+		const char *key = is_at_exit ? take_loose_key(&value) : strsep(&value, ":");
+		struct domain_name pattern;
 
-		if (is_at_exit && is_one_word && strcmp(key, "mx") == 0)
-			drop_final_dot(value);
-		if (begins_with_word(key, "mx")) /* even if it is indented, or lacks the colon */
-			is_well_formed &= strcmp(key, "mx") == 0 && is_one_word && is_pattern(value);
 		if (value == NULL)
 			continue;
+		value += strspn(value, " \t");
+		bool is_clear_pattern = sts_read_pattern(value, &pattern),
+		     is_clear_age = sts_max_age_is_clear(value);
+
+		value[strcspn(value, BLANKS)] = '\0';
 		if (strcmp(key, "version") == 0) {
 			has_version |= strcmp(value, "stsv1") == 0;
 		} else if (strcmp(key, "mode") == 0 && mode == STS_MODE_UNKNOWN) {
 			mode = parse_mode(value);
 		} else if (strcmp(key, "max_age") == 0 && tls->max_age_s == 0) {
 			has_max_age = true;
-			is_well_formed &= is_one_word && is_number(value);
+			is_well_formed &= is_clear_age;
 			tls->max_age_s = parse_max_age(value);
 		} else if (strcmp(key, "mx") == 0) {
-			has_room &= add_pattern(tls, value, hosts_max);
+			is_well_formed &= is_clear_pattern;
+			has_room &=
+			        add_pattern(tls, is_at_exit ? pattern.text : value, hosts_max, is_at_exit);
 		}
 	}
 	tls->sts_mode = has_version && has_room ? mode : STS_MODE_UNKNOWN;

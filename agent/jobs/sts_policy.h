@@ -9,10 +9,9 @@
 /*
  * Adds the mode and the hosts of an MTA-STS policy (RFC 8461 3.2) to `tls`. The policy is unreadable if `tls`
  * would have more than `hosts_max` hosts. Overwrites `text`. Returns false if an "mx" or "max_age" value is
- * malformed, in which case `tls` has what could be read.
+ * unclear, in which case `tls` has what could be read.
  *
- * An exit accepts a byte order mark, and a dot after a host name. An audit doesn't, since other senders may
- * not.
+ * An exit accepts any deviation that has only one meaning. An audit doesn't, since other senders may not.
  */
 bool sts_policy_read(struct tls_audit *tls, char *text, unsigned hosts_max, bool is_at_exit);
 

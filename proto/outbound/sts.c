@@ -61,6 +61,50 @@ bool sts_read_record(char *text, char id[STS_ID_MAX + 1])
 	return true;
 }
 
+/* Checks only the syntax, which an IPv4 address or a single label also satisfies. */
+static bool is_host_name(const char *name)
+{
+	for (const char *label = name;;) {
+		size_t length = strspn(label, LOWER_CASE_AND_DIGITS "-_");
+
+		if (length == 0 || label[0] == '-' || label[length - 1] == '-')
+			return false;
+		if (label[length] != '.')
+			return label[length] == '\0';
+		label += length + 1;
+	}
+}
+
+bool sts_read_pattern(const char *value, struct domain_name *out)
+{
+	size_t length = strcspn(value, " \t\r#");
+	const char *rest = value + length + strspn(value + length, " \t\r");
+	size_t remark_length = strcspn(rest, "#");
+
+	*out = (struct domain_name){""};
+	if (length == 0)
+		return true;
+	/* A remark may follow a host, but not one that could be another host, as in "10 mx.luz.example". */
+	if (remark_length > 0 && (strcspn(value, ".") >= length || strcspn(rest, ".") < remark_length))
+		return false;
+	if (strchr(".,;", value[length - 1]) != nullptr)
+		length--;
+	/* Drafts of the RFC wrote a wildcard as ".luz.example". */
+	if (snprintf(out->text, sizeof out->text, "%s%.*s", value[0] == '.' ? "*" : "", (int)length, value) >
+	        DOMAIN_LENGTH_MAX)
+		return false;
+	return is_host_name(strncmp(out->text, "*.", 2) == 0 ? out->text + 2 : out->text);
+}
+
+bool sts_max_age_is_clear(const char *value)
+{
+	size_t digits = strspn(value, "0123456789");
+	const char *rest = value + digits + strspn(value + digits, " \t,._'*e");
+
+	/* More digits, or a unit such as "days", would make it another number of seconds. */
+	return digits > 0 && strspn(rest, "0123456789dhkmwy") == 0;
+}
+
 static bool is_listed(const struct sts_entry *entry, const char *host)
 {
 	for (size_t at = 0; at < entry->patterns_size; at += strlen(entry->patterns + at) + 1) {

@@ -50,6 +50,15 @@ bool sts_name_is_safe(const char *name);
 bool sts_read_record(char *text, char id[STS_ID_MAX + 1]);
 
 /*
+ * Reads the lowercase value of a policy's "mx" line, even if it breaks the grammar in a way that leaves only
+ * one meaning. Sets `out` to "" if the value is empty. Returns false if it is unclear which hosts are meant.
+ */
+bool sts_read_pattern(const char *value, struct domain_name *out);
+
+/* Returns true if the lowercase value of a "max_age" line means the seconds with which it begins. */
+bool sts_max_age_is_clear(const char *value);
+
+/*
  * Returns true if the domain's policy should be fetched now. `id` is the one that it announces, or "".
  * `count` is 0 if the MX hosts are unknown.
  */

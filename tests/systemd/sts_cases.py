@@ -42,6 +42,22 @@ def stripped(domain, _):
     domain.add_mx(certificate=None)
 
 
+def set_odd_policy(domain):
+    domain.policy = policy("", "old_mx.example", max_age="86400;") + f"  mx: .{domain.name}\n"
+
+
+@case(ENCRYPTED)
+def odd_policy(domain, _):
+    set_odd_policy(domain)
+    domain.add_mx()
+
+
+@case(NO_TLS)
+def stripped_under_an_odd_policy(domain, _):
+    set_odd_policy(domain)
+    domain.add_mx(certificate=None)
+
+
 @case(BAD_CERTIFICATE)
 def self_signed(domain, _):
     domain.add_mx(certificate=issue([f"mx.{domain.name}"]))

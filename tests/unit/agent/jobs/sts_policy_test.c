@@ -28,7 +28,8 @@ static void tolerates_what_has_only_one_meaning(void **state)
 {
 	static const char *const cases[] = {"max_age:1", "MAX_AGE: 1 \r\nMX:\t*.A--B.test\t\r\n\r\n",
 	        "max_age: 99999999999999999999999", "max_age: 1\nmax_age: soon", "max_age: 1 # a second",
-	        "max_age: 1\nmx: a.test # new", "max_age: 1\nmx: 192.0.2.1\nmx: localhost",
+	        "max_age: 1\nmx: a.test # new", "max_age: 1\nmx:\r\nmx", "max_age: 1;",
+	        "max_age: 1\nmx: 192.0.2.1\nmx: localhost",
 	        "max_age: 1\n# mx: 10 a.test\nmxs: 10 a\nnot a field"};
 
 	(void)state;
@@ -41,10 +42,7 @@ static void tolerates_what_has_only_one_meaning(void **state)
 static void reports_a_value_that_cannot_be_read(void **state)
 {
 	static const char *const ages[] = {"", "-1", "1 week", "1w", "86,400", "\"1\""};
-	static const char *const hosts[] = {"mx:", "mx: 10 a.test", "mx: a.test b.test", "mx: a.test,b.test",
-	        "mx: a.test..", "mx: .", "mx: *.", "mx: .a.test", "mx: *", "mx: mx*.a.test", "mx: a.test:25",
-	        "mx: a_b.test", "mx: -a.test", "mx: a.test\rmx: b.test", " mx: a.test", "mx : a.test",
-	        "mx a.test"};
+	static const char *const hosts[] = {"mx: 10 a.test", "mx: a.test b.test", " mx 10 a.test", "mx: *"};
 	char lines[100];
 
 	(void)state;
@@ -74,7 +72,7 @@ static bool enforces_host(const char *policy, const char *host, bool is_at_exit)
 	return result;
 }
 
-static void only_an_exit_accepts_a_byte_order_mark_or_a_final_dot(void **state)
+static void only_an_exit_reads_what_breaks_the_grammar(void **state)
 {
 	static const struct {
 		const char *policy, *host;
@@ -83,6 +81,12 @@ static void only_an_exit_accepts_a_byte_order_mark_or_a_final_dot(void **state)
 	        {"\xef\xbb\xbfmx: a.test\nmx: b.test\nversion: STSv1\nmode: enforce\nmax_age: 1", "a.test"},
 	        {"version: STSv1\nmode: enforce\nmx: a.test\nmx: b.test. \r\nmax_age: 1", "b.test"},
 	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx: *.a.test.", "*.a.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx: a.test\n\t mx: b.test", "b.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx : a.test", "a.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx a.test", "a.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx: .a.test", "*.a.test"},
+	        {"version: STSv1\nmode: enforce\nmax_age: 1\nmx: _a_b.test", "_a_b.test"},
+	        {"  version: STSv1\n  mode: enforce\n  max_age: 1\n  mx: a.test", "a.test"},
 	};
 
 	(void)state;
@@ -93,4 +97,4 @@ static void only_an_exit_accepts_a_byte_order_mark_or_a_final_dot(void **state)
 }
 
 UNIT_MAIN(T(tolerates_what_has_only_one_meaning), T(reports_a_value_that_cannot_be_read),
-        T(only_an_exit_accepts_a_byte_order_mark_or_a_final_dot))
+        T(only_an_exit_reads_what_breaks_the_grammar))

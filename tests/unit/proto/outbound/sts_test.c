@@ -164,7 +164,70 @@ static void the_cache_layout_is_stable(void **state)
 	assert_int_equal(offsetof(struct sts_entry, patterns), 56 + sizeof(size_t));
 }
 
-UNIT_MAIN(T(reads_the_id_from_a_record), T(refreshes_a_policy_before_it_expires),
+static void reads_a_pattern_that_has_only_one_meaning(void **state)
+{
+	static const struct {
+		const char *value, *pattern; /* the pattern is nullptr if the value is unclear */
+	} cases[] = {
+	        {"a.test", "a.test"},
+	        {"*.a--b.test\t\r", "*.a--b.test"},
+	        {"", ""},
+	        {"\r", ""},
+	        {"# was a.test", ""},
+	        {".a.test", "*.a.test"},
+	        {"a_b.test", "a_b.test"},
+	        {"a.test. \r", "a.test"},
+	        {"a.test;", "a.test"},
+	        {"a.test# was b.test", "a.test"},
+	        {"a.test (primary)", "a.test"},
+	        {"a.test 10", "a.test"},
+	        {"10 a.test", nullptr},
+	        {"10 host", nullptr},
+	        {"a.test b.test", nullptr},
+	        {"a.test, b.test", nullptr},
+	        {"a.test,b.test", nullptr},
+	        {"a.test\rmx: b.test", nullptr},
+	        {"a.test:25", nullptr},
+	        {"a.test..", nullptr},
+	        {"-a.test", nullptr},
+	        {"mx*.a.test", nullptr},
+	        {".", nullptr},
+	        {"*", nullptr},
+	        {"*.", nullptr},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct domain_name pattern;
+
+		if (sts_read_pattern(cases[i].value, &pattern) != (cases[i].pattern != nullptr))
+			fail_msg("%s", cases[i].value);
+		if (cases[i].pattern != nullptr)
+			assert_string_equal(pattern.text, cases[i].pattern);
+	}
+}
+
+static void max_age_is_clear_unless_the_rest_could_change_the_number(void **state)
+{
+	static const char *const clear[] = {"0", "86400\r", "86400;", "86400.", "86400s", "86400 seconds",
+	        "86400junk", "86400# 1 day", "86400 (1 day)", "86400 // 1 day"};
+	static const char *const unclear[] = {"", "soon", "-1", "\"1\"", "1 week", "1w", "30d", "24 hours",
+	        "86,400", "86 400", "1e6", "7 * 86400"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(clear); i++) {
+		if (!sts_max_age_is_clear(clear[i]))
+			fail_msg("%s", clear[i]);
+	}
+	for (size_t i = 0; i < ARRAY_COUNT(unclear); i++) {
+		if (sts_max_age_is_clear(unclear[i]))
+			fail_msg("%s", unclear[i]);
+	}
+}
+
+UNIT_MAIN(T(reads_a_pattern_that_has_only_one_meaning),
+        T(max_age_is_clear_unless_the_rest_could_change_the_number), T(reads_the_id_from_a_record),
+        T(refreshes_a_policy_before_it_expires),
         T(a_failed_fetch_keeps_the_policy_and_delays_only_the_same_id),
         T(passes_only_listed_and_safe_names_to_postfix),
         T(uses_dane_unless_a_listed_host_without_it_comes_first), T(a_host_that_postfix_skips_has_no_say),
