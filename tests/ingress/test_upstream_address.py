@@ -283,7 +283,9 @@ def test_domains_share_a_transaction_but_a_failure_is_repeated_alone(home, start
         return "250 Ok" if len(recipients) == 1 else "452 4.5.3 One domain at a time"
 
     server.replies = {"RCPT TO:<postmaster@d10.": only_first, "RCPT TO:<postmaster@d20.": "550 5.1.1 Unknown"}
-    results = report(home, *(f"d{number}.test" for number in range(30)))["domains"]
+    domains = [f"d{number}.test" for number in range(30)]
+    sandbox.replace(rig.ETC / "domains", "\n".join(["luz.test", *domains]))
+    results = report(home, *domains)["domains"]
     for client in "stranger", "postmaster":
         assert [each[client]["code"] for each in results] == [250] * 20 + [550] + [250] * 9
     assert sum("RCPT TO:<postmaster@d" in str(seen.commands) for seen in server.dialogues) < 20

@@ -68,12 +68,26 @@ static void close_connection(struct prober *prober)
 	uv_run(&prober->ingress->loop, UV_RUN_DEFAULT);
 }
 
+/*
+ * The server may well deny relaying for a domain that has not been added, and fail2ban bans a client after
+ * five denials. We therefore ask about such a domain only from a throwaway address that the server can see.
+ */
+static bool may_probe(const struct prober *prober, const char *domain)
+{
+	const struct ingress *ingress = prober->ingress;
+
+	return settings_claims(ingress->settings, domain) ||
+	       (prober->is_external && ingress->upstream_addrs[UPSTREAM_IPV4].state == UPSTREAM_ADDR_DIRECT);
+}
+
 static json_t *probe_postmaster(struct prober *prober, const char *domain)
 {
 	struct ingress *ingress = prober->ingress;
 	struct upstream_request request = upstream_probe_of(domain);
 	json_t *result = NULL;
 
+	if (!may_probe(prober, domain))
+		return json_pack("{s:s, s:i, s:s}", "result", "not_run", "code", 0, "reason", "");
 	if (prober->upstream == NULL) {
 		prober->upstream = upstream_open(ingress);
 		prober->client = upstream_probe_source(UPSTREAM_IPV4, randombytes_random());

@@ -44,7 +44,8 @@ smtp_check() {
 #   ipv4, ipv6   the upstream address for external clients: result, address, reason, and cause ("refused",
 #                "silent", "no-rule", "rewritten", "proxy", or "" for a direct connection)
 #   domains      for each domain, the result, code and reason for RCPT TO postmaster, sent from an external
-#                address ("stranger") and from this machine ("postmaster")
+#                address ("stranger") and from this machine ("postmaster"). For a domain that has not been
+#                added, only the first runs, and only if the server sees that address.
 #   open_relay   result, reason, the addresses that relay, how many addresses did not reply, and from_vpn:
 #                if that passed and the operator manages the VPN, the result of the same test from the VPN
 test_server() {
