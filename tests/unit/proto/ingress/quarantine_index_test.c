@@ -83,6 +83,24 @@ static void expires_only_with_a_retention_period(void **state)
 	assert_int_equal(quarantine_index_count_expired(&quarantine, 30, 31 * DAY_S), 2);
 }
 
+static void removing_a_message_keeps_the_others_in_order(void **state)
+{
+	(void)state;
+	add(1, 1, 1);
+	add(2, MIB, 10);
+	add(3, 1, 100);
+	quarantine_index_remove(&quarantine, &quarantine.items[1]);
+	assert_int_equal(quarantine.count, 2);
+	assert_string_equal(quarantine.items[0].id, "000001");
+	assert_string_equal(quarantine.items[1].id, "000003");
+	assert_int_equal(quarantine.bytes, 2 * QUARANTINE_BLOCK_BYTES);
+	assert_int_equal(quarantine.recipients, 101);
+	for (unsigned left = 2; left > 0; left--)
+		quarantine_index_remove(&quarantine, quarantine_index_oldest(&quarantine));
+	assert_null(quarantine_index_oldest(&quarantine));
+}
+
 #define CASE(test) cmocka_unit_test_teardown(test, teardown)
 UNIT_MAIN(CASE(is_full_once_its_blocks_reach_the_size), CASE(is_full_with_too_many_recipients),
-        CASE(leaves_a_gibibyte_or_a_quarter_of_the_disk), CASE(expires_only_with_a_retention_period))
+        CASE(leaves_a_gibibyte_or_a_quarter_of_the_disk), CASE(expires_only_with_a_retention_period),
+        CASE(removing_a_message_keeps_the_others_in_order))
