@@ -14,16 +14,16 @@ import threading
 import pytest
 
 from tests.e2e import outbound_setup
-from tests.package.system import System, add_unpacked, clear_host_config
+from tests.package.system import add_unpacked, clear_host_config
 from tests.support import dnssec, sandbox
-from tests.support.community import INGRESS, RELAY_CONFIG, SECONDS, Community
+from tests.support.community import INGRESS, RELAY_CONFIG, SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, POOL, RESOLVER, add_address, attach
+from tests.support.world import NET, POOL, RESOLVER, add_address
+from tests.systemd.exit_lab import LUZ, MARTA, ExitLab
 from tests.systemd.sts_receivers import SIGNED, UNSIGNED, Receivers
 
 pytestmark = [pytest.mark.sandbox(seconds=400), pytest.mark.ordered]
 
-LUZ, MARTA = "luz.example", "marta@luz.example"
 PROVIDER = "203.0.113.53"
 RESOLV_CONF, STOCK = "/etc/resolv.conf", f"search hoster.example\nnameserver\t{PROVIDER}\n"
 STUB, UPLINK = "/run/systemd/resolve/stub-resolv.conf", "/run/systemd/resolve/resolv.conf"
@@ -75,10 +75,9 @@ def prepare(root):
     sandbox.run("mkdir", "-p", f"{root}{DHCLIENT_HOOKS}")
 
 
-class Lab(Community):
+class Lab(ExitLab):
     def __init__(self, build):
-        super().__init__(build, vpn="bridge")
-        self.vps = System("vps", "vps.example", "/", prepare=prepare)
+        super().__init__(build, prepare)
         self._numbers = itertools.count()
         receivers = Receivers(self)
         self.provider = Provider(receivers.machine)
@@ -101,24 +100,13 @@ class Lab(Community):
         receivers.publish()
 
     def set_up_members(self):
-        luz, vps = self.add_machine("luz", 21, "bridge"), self.vps
-        self.members["vps"], vps.public, vps.vpn = vps, "203.0.113.22", "10.66.0.22"
-        vps.wait_until_booted()
-        sandbox.on_failure(
-            lambda: vps.sh("cat /etc/resolv.conf; journalctl --namespace=+meshd-relay -n 80", check=False)
-        )
-        attach(vps, "wan", vps.public)
-        attach(vps, NET, vps.vpn)
-        self.signer.install_anchor(vps)
+        luz, vps = self.connect_machines()
         dnssec.install_resolved_anchor(vps, self.signer)
         vps.write(RESOLV_CONF, STOCK)
         vps.sh("rm -f /etc/postfix/main.cf")
         for machine, public in (luz, "''"), (vps, vps.public):
             self.init(machine.name, f"--vpn-address {machine.vpn} --public-address {public}")
-        self.add_mailboxes("luz", LUZ, system_users=True)
-        self.befriend("luz", "vps")
-        host = f"{self.status('luz')['mx_label']}.{LUZ}"
-        self.set_zone(LUZ, f'@ MX 10 {host}.\n{host}. A {vps.public}\n@ TXT "v=spf1 ip4:{vps.public} -all"')
+        self.point_domain_to_vps()
 
     def set_up_exit(self):
         return self.vps.sh("meshctl setup exit --yes")
@@ -184,12 +172,7 @@ class Lab(Community):
 
 @pytest.fixture(scope="module")
 def lab(build):
-    lab = Lab(build)
-    try:
-        lab.set_up_members()
-        yield lab
-    finally:
-        lab.vps.shut_down()
+    yield from Lab(build).use()
 
 
 def warnings(status):

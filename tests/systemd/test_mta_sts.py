@@ -17,18 +17,18 @@ import pytest
 
 from tests.e2e import outbound_setup
 from tests.mta.servers import VALID_KEY
-from tests.package.system import System, clear_host_config
+from tests.package.system import clear_host_config
 from tests.support import acme, dnssec, sandbox
 from tests.support.build import SOURCE
-from tests.support.community import RELAY, RELAY_CONFIG, SECONDS, Community
+from tests.support.community import RELAY, RELAY_CONFIG, SECONDS
 from tests.support.sandbox import wait_until
-from tests.support.world import NET, PUBLIC_NETWORK, add_address, attach
+from tests.support.world import NET, PUBLIC_NETWORK, add_address
+from tests.systemd.exit_lab import LUZ, MARTA, ExitLab
 from tests.systemd.sts_cases import BAD_CERTIFICATE, CASES, CLEAR, ENCRYPTED, NO_TLS, REASONS
 from tests.systemd.sts_receivers import MUTE, SIGNED, UNSIGNED, PolicyHost, Receivers, policy
 
 pytestmark = [pytest.mark.sandbox(seconds=200), pytest.mark.ordered]
 
-LUZ, MARTA = "luz.example", "marta@luz.example"
 CACHE = f"/run/meshd-sts/{NET}"
 AUTHORITY = "/usr/local/share/ca-certificates/lab.crt"
 PUBLIC_FRIEND = "203.0.113.97"  # in a VPN that uses a public range
@@ -39,10 +39,9 @@ LABELS += "half_read full killed dead_address resolvers new_tools".split()
 TWINS = "locked killed dead_address resolvers tools".split()
 
 
-class Lab(Community):
+class Lab(ExitLab):
     def __init__(self, build):
-        super().__init__(build, vpn="bridge")
-        self.vps = System("vps", "vps.example", "/", prepare=clear_host_config)
+        super().__init__(build, clear_host_config)
         self.receivers = Receivers(self)
         self.domains = {label: self.receivers.add_domain(label) for label in LABELS}
         for domain in self.domains.values():
@@ -62,13 +61,7 @@ class Lab(Community):
         self.receivers.publish()
 
     def set_up_members(self):
-        luz, vps = self.add_machine("luz", 21, "bridge"), self.vps
-        self.members["vps"], vps.public, vps.vpn = vps, "203.0.113.22", "10.66.0.22"
-        vps.wait_until_booted()
-        sandbox.on_failure(lambda: vps.sh("journalctl --namespace=+meshd-relay -n 60", check=False))
-        attach(vps, "wan", vps.public)
-        attach(vps, NET, vps.vpn)
-        self.signer.install_anchor(vps)
+        luz, vps = self.connect_machines()
         vps.write(AUTHORITY, self.receivers.authority.pem)
         vps.sh("rm -f /etc/postfix/main.cf; : >/etc/ca-certificates.conf; update-ca-certificates --fresh")
         for machine, public in (luz, "''"), (vps, vps.public):
@@ -77,10 +70,7 @@ class Lab(Community):
                 f"meshctl --net {NET} init --yes --name {machine.name} --vpn-address {machine.vpn} "
                 f"--test-networks {PUBLIC_NETWORK} --public-address {public}"
             )
-        self.add_mailboxes("luz", LUZ, system_users=True)
-        self.befriend("luz", "vps")
-        host = f"{self.status('luz')['mx_label']}.{LUZ}"
-        self.set_zone(LUZ, f'@ MX 10 {host}.\n{host}. A {vps.public}\n@ TXT "v=spf1 ip4:{vps.public} -all"')
+        self.point_domain_to_vps()
         self.run("vps", "meshctl setup exit")
         self.run("luz", f"meshctl domain add {LUZ}")
         outbound_setup.set_up(self, "luz")
@@ -132,12 +122,7 @@ class Lab(Community):
 
 @pytest.fixture(scope="module")
 def lab(build):
-    lab = Lab(build)
-    try:
-        lab.set_up_members()
-        yield lab
-    finally:
-        lab.vps.shut_down()
+    yield from Lab(build).use()
 
 
 @pytest.mark.parametrize("name", CASES)
