@@ -5,6 +5,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -12,6 +13,8 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
+
+#include "proto/milter/log_filter.h"
 
 /* Listens in Postfix's `private` directory, which only the postfix user can access. */
 static int open_listener(const struct paths *paths)
@@ -30,12 +33,53 @@ static int open_listener(const struct paths *paths)
 	return fd;
 }
 
+static void drop_privileges(const struct passwd *user)
+{
+	if (setgroups(0, NULL) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0 ||
+	        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0)
+		err(EXIT_FAILURE, "cannot drop privileges");
+}
+
+[[noreturn]] static void filter_log(FILE *input)
+{
+	static struct log_filter filter;
+	char *line = nullptr;
+	size_t size = 0;
+
+	while (input != nullptr && getline(&line, &size, input) > 0) {
+		if (log_filter_passes(&filter, line))
+			dprintf(STDOUT_FILENO, "%s", line);
+	}
+	exit(EXIT_SUCCESS);
+}
+
+/* Redirects standard output, which is the relay's log, through a child. It runs until the last writer ends.
+ */
+static void start_log_filter(const struct passwd *user)
+{
+	int ends[2];
+	pid_t child = pipe(ends) == 0 ? fork() : -1;
+
+	if (child < 0)
+		err(EXIT_FAILURE, "cannot start the log filter");
+	if (child == 0) {
+		close(ends[1]);
+		prctl(PR_SET_NAME, "meshd-relay-log");
+		drop_privileges(user);
+		filter_log(fdopen(ends[0], "r"));
+	}
+	dup2(ends[1], STDOUT_FILENO);
+	close(ends[0]);
+	close(ends[1]);
+}
+
 int launch_with_master(const struct paths *paths, char *const *master)
 {
 	const struct passwd *user = getpwnam("meshd-milter");
 
 	if (user == NULL)
 		errx(EXIT_FAILURE, "the user meshd-milter does not exist. See meshd(8)");
+	start_log_filter(user);
 	int listener = open_listener(paths);
 	pid_t parent = getpid(), child = fork();
 
@@ -45,9 +89,7 @@ int launch_with_master(const struct paths *paths, char *const *master)
 		execv(master[0], master);
 		err(EXIT_FAILURE, "%s", master[0]);
 	}
-	if (setgroups(0, NULL) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0 ||
-	        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0)
-		err(EXIT_FAILURE, "cannot drop privileges");
+	drop_privileges(user);
 
 	/* Must come after setuid(), which clears the parent-death signal. */
 	if (prctl(PR_SET_PDEATHSIG, (long)SIGTERM) != 0 || getppid() != parent)

@@ -12,6 +12,7 @@
 
 /*
  * Opens the milter's socket and forks. The parent executes the command `master`. The child switches to the
- * user meshd-milter and returns the listening socket. Needs root, and exits on any failure.
+ * user meshd-milter and returns the listening socket. Both log through a second child, meshd-relay-log
+ * (proto/milter/log_filter.h). Needs root, and exits on any failure.
  */
 int launch_with_master(const struct paths *paths, char *const *master);
