@@ -20,10 +20,11 @@
 #include "store/state/message_log.h"
 
 struct trace {
-	struct search search;
+	struct trace_query query;
 	json_t *queues;  /* from queue_client_query(), plus "is_filtered" if only the address was listed */
 	time_t listed_s; /* when we asked for them */
-	json_t *messages;
+	bool has_cut_queue;
+	json_t *messages;    /* an entry for each recipient and outcome */
 	json_t *unanswered;  /* the relays that did not list their queue, and why */
 	int64_t log_start_s; /* how far back the ingress's log goes (Unix time); 0 without an ingress */
 };
@@ -58,10 +59,10 @@ static enum exit_status list_queues(const struct cli *cli, struct trace *trace)
 	for (size_t i = 0; i < json_array_size(trace->queues) && status == EXIT_OK; i++) {
 		const json_t *queue = json_array_get(trace->queues, i);
 
-		if (!is_cut(queue) || trace->search.kind == SEARCH_FRAGMENT)
+		if (!is_cut(queue) || trace->query.search.kind == SEARCH_FRAGMENT)
 			continue;
 		if (filtered == NULL)
-			status = queue_client_query(cli, trace->search.address, &filtered);
+			status = queue_client_query(cli, trace->query.search.address, &filtered);
 		json_t *narrower = find_queue(filtered, field_text(field_object(queue, "relay"), "key"));
 
 		if (field_equals(narrower, "state", "listed")) {
@@ -95,13 +96,28 @@ static json_t *find_handover(const json_t *messages, const json_t *relay, const 
 	return NULL;
 }
 
-static bool is_queued_match(const struct search *search, const json_t *queued)
+static bool is_queued_match(const struct trace_query *query, const json_t *queued)
 {
 	const char *sender = field_text(queued, "sender"), *recipient = field_text(queued, "recipient");
+	const struct search *search = &query->search;
+	long long time_s = field_integer(queued, "time");
 
-	return field_integer(queued, "time") >= search->since && !is_test_message(recipient) &&
+	return time_s >= search->since && trace_query_admits(query, time_s) && !is_test_message(recipient) &&
 	       (search_matches_address(search, sender) || search_matches_address(search, recipient) ||
 	               search_matches_id(search, field_text(queued, "id")));
+}
+
+/* Returns the number of the message for a new entry. The entries from index `first` are of this queue. */
+static long long message_number(
+        const json_t *messages, size_t first, const json_t *queued, const json_t *handover)
+{
+	if (handover != nullptr)
+		return field_integer(handover, "message");
+	for (size_t i = first; i < json_array_size(messages); i++) {
+		if (field_equals(json_array_get(messages, i), "id", field_text(queued, "id")))
+			return field_integer(json_array_get(messages, i), "message");
+	}
+	return (long long)json_array_size(messages);
 }
 
 static void add_queue(struct trace *trace, const json_t *queue)
@@ -109,16 +125,17 @@ static void add_queue(struct trace *trace, const json_t *queue)
 	const json_t *listed = json_object_get(queue, "messages");
 	const json_t *relay = field_object(queue, "relay");
 	const char *state = field_text(queue, "state");
+	size_t first = json_array_size(trace->messages);
 
 	if (strcmp(state, "listed") != 0)
 		json_array_append_new(trace->unanswered,
 		        json_pack("{s:s, s:s}", "relay", field_text(relay, "name"), "state", state));
-	trace->search.is_truncated |= is_cut(queue);
+	trace->has_cut_queue |= is_cut(queue);
 	for (size_t i = 0; i < json_array_size(listed); i++) {
 		const json_t *queued = json_array_get(listed, i);
 		json_t *handover = find_handover(trace->messages, relay, queued);
 
-		if (handover == NULL && !is_queued_match(&trace->search, queued))
+		if (handover == NULL && !is_queued_match(&trace->query, queued))
 			continue;
 		json_t *message = json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:b, s:s}", "time",
 		        field_integer(queued, "time"), "state", queued_state(queued), "id",
@@ -130,6 +147,8 @@ static void add_queue(struct trace *trace, const json_t *queue)
 			json_object_set_new(handover, "fate", json_string("queued"));
 		if (handover != NULL)
 			trace_copy_identity(message, handover);
+		json_object_set_new(message, "message",
+		        json_integer(message_number(trace->messages, first, queued, handover)));
 		json_array_append_new(trace->messages, message);
 	}
 }
@@ -160,7 +179,7 @@ static bool may_hold(const json_t *queue, const json_t *handover)
 static bool has_left_queue(const struct trace *trace, const json_t *handover)
 {
 	const json_t *queue = find_queue(trace->queues, field_text(handover, "relay_key"));
-	const char *sender = field_text(handover, "sender"), *address = trace->search.address;
+	const char *sender = field_text(handover, "sender"), *address = trace->query.search.address;
 
 	/* An exit lists no mail with a null sender for us. */
 	if (sender[0] == '\0' || field_equals(handover, "queue_id", "") ||
@@ -176,27 +195,12 @@ static bool has_left_queue(const struct trace *trace, const json_t *handover)
 
 /* --- The command --- */
 
-/* Sorts oldest first. Uses insertion sort, since that is stable and the list is short. */
-static void sort_by_time(json_t *list)
-{
-	for (size_t i = 1; i < json_array_size(list); i++) {
-		json_t *message = json_array_get(list, i);
-		size_t place = i;
-
-		while (place > 0 && field_integer(json_array_get(list, place - 1), "time") >
-		                            field_integer(message, "time"))
-			place--;
-		json_array_insert(list, place, message);
-		json_array_remove(list, i + 1);
-	}
-}
-
 static enum exit_status collect(const struct cli *cli, struct trace *trace)
 {
 	enum exit_status status = EXIT_OK;
 
 	if (access(cli->paths.ingress, F_OK) == 0 || errno != ENOENT)
-		status = trace_ingress(cli, &trace->search, trace->messages, &trace->log_start_s);
+		status = trace_ingress(cli, &trace->query, trace->messages, &trace->log_start_s);
 	for (size_t i = 0; i < json_array_size(trace->queues); i++)
 		add_queue(trace, json_array_get(trace->queues, i));
 	for (size_t i = 0; i < json_array_size(trace->messages); i++) {
@@ -205,7 +209,7 @@ static enum exit_status collect(const struct cli *cli, struct trace *trace)
 		if (field_equals(message, "fate", "unknown") && has_left_queue(trace, message))
 			json_object_set_new(message, "fate", json_string("left_queue"));
 	}
-	sort_by_time(trace->messages);
+	trace_sort(trace->messages);
 	return status;
 }
 
@@ -221,35 +225,53 @@ static bool may_be_home(const struct cli *cli)
 	return is_home;
 }
 
+static bool read_query(const struct cli *cli, struct trace_query *query)
+{
+	const char *until = cli_option(cli, "--until");
+	time_t until_s = 0;
+
+	if (!search_read(cli, &query->search) || (until != nullptr && !read_time(until, &until_s)))
+		return false;
+	query->until_s = until_s;
+	return true;
+}
+
+static void add_results(const struct trace *trace, bool is_home, json_t *view)
+{
+	const struct search *search = &trace->query.search;
+	int64_t omitted_s = trace->query.omitted_s;
+
+	json_object_update_new(view, json_pack("{s:s, s:O, s:O, s:b}", "address",
+	                                     search->kind == SEARCH_FRAGMENT ? search->text : search->address,
+	                                     "messages", trace->messages, "unanswered", trace->unanswered,
+	                                     "is_cut", trace->has_cut_queue || omitted_s != 0));
+	if (omitted_s != 0)
+		json_object_set_new(view, "until_time", json_integer(omitted_s + 1));
+	if (is_home && trace->log_start_s > search->since)
+		json_object_set_new(view, "log_start_time", json_integer(trace->log_start_s));
+}
+
 enum exit_status command_trace(struct cli *cli)
 {
 	struct trace trace = {.queues = NULL};
-	struct search *search = &trace.search;
-	json_t *relay_log = NULL;
 
-	if (!search_read(cli, search))
+	if (!read_query(cli, &trace.query))
 		return EXIT_USAGE;
 	enum exit_status status = list_queues(cli, &trace);
 	bool is_home = may_be_home(cli);
+	json_t *view = json_object();
 
-	if (status == EXIT_OK && config_has_relay_queue(&cli->paths)) { /* before collect() gives up root */
-		relay_log = trace_relay_log(&cli->paths, search);
-		if (relay_log == NULL)
-			relay_log = json_null();
-	}
+	if (status == EXIT_OK && config_has_relay_queue(&cli->paths)) /* before collect() gives up root */
+		trace_relay_log(&cli->paths, &trace.query, view);
 	trace.messages = json_array();
 	trace.unanswered = json_array();
 	if (status == EXIT_OK)
 		status = collect(cli, &trace);
-	if (status == EXIT_OK)
-		query_print(cli, render_trace,
-		        json_pack("{s:s, s:O, s:O, s:b, s:O*, s:o*}", "address",
-		                search->kind == SEARCH_FRAGMENT ? search->text : search->address, "messages",
-		                trace.messages, "unanswered", trace.unanswered, "is_cut",
-		                search->is_truncated, "relay_log", relay_log, "log_start_time",
-		                is_home && trace.log_start_s > search->since ? json_integer(trace.log_start_s)
-		                                                             : NULL));
-	json_decref(relay_log);
+	if (status == EXIT_OK) {
+		add_results(&trace, is_home, view);
+		query_print(cli, render_trace, json_incref(view));
+	}
+	json_decref(view);
 	json_decref(trace.queues);
 	json_decref(trace.messages);
 	json_decref(trace.unanswered);

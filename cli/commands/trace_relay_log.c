@@ -3,25 +3,31 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "cli/commands/trace_log_line.h"
 #include "cli/render/text.h"
 #include "store/os/process.h"
 
-enum { DAY_S = 86400, PROGRAM_SIZE = 64, LOG_LINE_SIZE = 4096 };
+enum { DAY_S = 86400, KEY_SIZE_MAX = 2048 };
 
 struct log_reader {
-	struct search *search;
-	json_t *senders, *message_ids; /* by queue ID, since Postfix logs these on lines of their own */
-	json_t *early;                 /* by queue ID: live deliveries logged before their Message-ID */
-	json_t *entries;
-};
+	struct trace_query *query;
+	struct trace_list list; /* linked by queue ID, or by process until a message has one */
 
-/* What one line says about one recipient. The strings point into the line. */
-struct log_line {
-	const char *stamp; /* "Jan 05 14:00:00" */
-	char program[PROGRAM_SIZE], id[QUEUE_ID_SIZE];
-	const char *state, *sender, *recipient, *reply;
+	/*
+	 * By queue ID, what other lines have said about each message in progress: its "sender", "message_id",
+	 * the milter's "refusal", Postfix's "abort_reply", and the "early" entries that await the Message-ID.
+	 */
+	json_t *facts;
+
+	char stamp[sizeof "Jan 05 14:00:00"]; /* of the latest line */
+	int64_t time_s;                       /* `stamp` as Unix time; 0 until it is needed */
+	int64_t start_s;                      /* of the first line */
+	bool is_in_gap;
+	int64_t gap_start_s, gap_end_s; /* from the first to the last gap that concerns the search */
 };
 
 /* Returns the time of a stamp. It has no year, so this takes the latest that is not in the future. */
@@ -43,33 +49,11 @@ static time_t time_of(const char *stamp)
 	}
 }
 
-/* Returns what follows `prefix` at the start of `text`, or NULL if `text` is NULL or lacks it. */
-static char *after(char *text, const char *prefix)
+static int64_t line_time(struct log_reader *reader)
 {
-	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
-}
-
-/*
- * If `*text` begins with `prefix`, which ends in "<", terminates and returns the address after it, and
- * advances past the ">". Postfix quotes a local part that contains ">", whereas the milter replaces it.
- */
-static char *take_address(char **text, const char *prefix, bool has_quoting)
-{
-	char *address = after(*text, prefix);
-	bool is_quoted = false;
-
-	for (char *at = address; at != NULL && *at != '\0'; at++) {
-		if (*at == '>' && !is_quoted) {
-			*at = '\0';
-			*text = at + 1;
-			return address;
-		}
-		if (is_quoted && *at == '\\' && at[1] != '\0')
-			at++;
-		else if (*at == '"' && has_quoting)
-			is_quoted = !is_quoted;
-	}
-	return NULL;
+	if (reader->time_s == 0)
+		reader->time_s = time_of(reader->stamp);
+	return reader->time_s;
 }
 
 static json_t *text_value(const char *text)
@@ -83,229 +67,278 @@ static json_t *text_value(const char *text)
 	return json_string(printable);
 }
 
-static void remove_earlier_deferral(json_t *entries, const struct log_line *line)
-{
-	for (size_t i = json_array_size(entries); i-- > 0;) {
-		const json_t *entry = json_array_get(entries, i);
+/* --- Messages in progress --- */
 
-		if (field_equals(entry, "id", line->id) && field_equals(entry, "state", "deferred") &&
-		        field_equals(entry, "recipient", line->recipient))
-			json_array_remove(entries, i);
+static json_t *get_fact(const struct log_reader *reader, const char *id, const char *name)
+{
+	return json_object_get(json_object_get(reader->facts, id), name);
+}
+
+/* Takes ownership of `value`. */
+static void set_fact(struct log_reader *reader, const char *id, const char *name, json_t *value)
+{
+	if (json_object_get(reader->facts, id) == nullptr)
+		json_object_set_new(reader->facts, id, json_object());
+	json_object_set_new(json_object_get(reader->facts, id), name, value);
+}
+
+static void end_message(struct log_reader *reader, const char *id)
+{
+	json_object_del(reader->facts, id);
+	trace_list_link(&reader->list, id, nullptr);
+}
+
+/* Changes the entries of message `id` from `state` to `new_state`, and sets their reply unless it is NULL. */
+static void change_state(struct log_reader *reader, const char *id, const char *state, const char *new_state,
+        const char *reply)
+{
+	json_t *entries = trace_entries(trace_list_find(&reader->list, id)), *entry;
+	const char *key;
+
+	json_object_foreach(entries, key, entry) {
+		if (!field_equals(entry, "state", state))
+			continue;
+		json_object_set_new(entry, "state", json_string(new_state));
+		if (reply != nullptr)
+			json_object_set_new(entry, "reply", json_string(reply));
 	}
 }
 
-static json_t *entry_of(const struct log_line *line, const char *message_id)
+/* The milter logs only that a message was aborted. Postfix logs why, just before or after that. */
+static void explain_abort(struct log_reader *reader, const char *id)
 {
-	return json_pack("{s:I, s:s, s:s, s:o, s:o, s:s, s:o}", "time", (json_int_t)time_of(line->stamp),
-	        "state", line->state, "id", line->id, "sender", text_value(line->sender), "recipient",
-	        text_value(line->recipient), "message_id", message_id, "reply", text_value(line->reply));
+	const char *reply = json_string_value(get_fact(reader, id, "abort_reply"));
+
+	if (reply != nullptr)
+		change_state(reader, id, "declined", "rejected", reply);
+}
+
+/* --- Entries --- */
+
+static json_t *entry_of(struct log_reader *reader, const struct log_line *line)
+{
+	const json_t *facts = json_object_get(reader->facts, line->id);
+	bool is_sender_known = line->sender != nullptr || json_object_get(facts, "sender") != nullptr;
+
+	return json_pack("{s:I, s:s, s:s, s:o, s:o, s:s, s:o, s:o*}", "time", (json_int_t)line_time(reader),
+	        "state", line->state, "id", line->id, "sender",
+	        text_value(line->sender != nullptr ? line->sender : field_text(facts, "sender")), "recipient",
+	        text_value(line->recipient), "message_id", field_text(facts, "message_id"), "reply",
+	        text_value(line->text), "is_sender_unknown", is_sender_known ? nullptr : json_true());
+}
+
+/* Adds `entry` to the message that `link` refers to, or to a new one. It replaces an earlier deferral. */
+static void add_entry(struct log_reader *reader, const char *link, json_t *entry)
+{
+	json_t *message = trace_list_find(&reader->list, link);
+	const char *recipient = field_text(entry, "recipient");
+	char key[KEY_SIZE_MAX];
+
+	if (field_integer(entry, "time") < reader->query->search.since)
+		return;
+	if (message == nullptr)
+		message = trace_list_add(&reader->list, field_integer(entry, "time"));
+	if (message == nullptr)
+		return;
+	trace_list_link(&reader->list, link, message);
+	snprintf(key, sizeof key, "deferred %s", recipient);
+	json_object_del(trace_entries(message), key);
+	snprintf(key, sizeof key, "%s %s", field_text(entry, "state"), recipient);
+	json_object_set_nocheck(trace_entries(message), key, entry);
 }
 
 static bool is_match(const struct log_reader *reader, const struct log_line *line)
 {
-	struct search *search = reader->search;
+	const struct search *search = &reader->query->search;
+	const json_t *facts = json_object_get(reader->facts, line->id);
+	const char *sender = line->sender != nullptr ? line->sender : field_text(facts, "sender");
 
-	return search_matches_address(search, line->sender) ||
-	       search_matches_address(search, line->recipient) || search_matches_id(search, line->id) ||
-	       search_matches_id(search, field_text(reader->message_ids, line->id));
+	return search_matches_address(search, sender) || search_matches_address(search, line->recipient) ||
+	       search_matches_id(search, line->id) ||
+	       search_matches_id(search, field_text(facts, "message_id"));
 }
 
-static void add_if_match(struct log_reader *reader, const struct log_line *line)
+/* Returns the link for the message of `line`. Before it has a queue ID, that is its session and sender. */
+static const char *link_of(struct log_reader *reader, const struct log_line *line)
 {
-	if (!is_match(reader, line) || time_of(line->stamp) < reader->search->since ||
-	        is_test_message(line->recipient))
-		return;
-	remove_earlier_deferral(reader->entries, line);
-	search_append(
-	        reader->search, reader->entries, entry_of(line, field_text(reader->message_ids, line->id)));
+	if (line->event != LOG_REJECTION || strcmp(line->id, "NOQUEUE") != 0)
+		return line->id;
+	json_t *entries = trace_entries(trace_list_find(&reader->list, line->process));
+
+	if (!field_equals(json_object_iter_value(json_object_iter(entries)), "sender", line->sender))
+		trace_list_link(&reader->list, line->process, nullptr);
+	return line->process;
 }
 
-/* The milter writes to the log itself, so its line can overtake one that is on its way to postlogd(8). */
-static void keep_for_message_id(struct log_reader *reader, const struct log_line *line)
+/* The milter writes to the log itself, so its line can overtake the one with the Message-ID. */
+static void read_result(struct log_reader *reader, const struct log_line *line)
 {
 	if (is_test_message(line->recipient))
 		return;
-	if (json_object_get(reader->early, line->id) == NULL)
-		json_object_set_new(reader->early, line->id, json_array());
-	json_array_append_new(json_object_get(reader->early, line->id), entry_of(line, ""));
+	if (is_match(reader, line)) {
+		json_t *entry = entry_of(reader, line);
+
+		add_entry(reader, link_of(reader, line), entry);
+		json_decref(entry);
+	} else if (line->event == LOG_LIVE && get_fact(reader, line->id, "message_id") == nullptr) {
+		if (get_fact(reader, line->id, "early") == nullptr)
+			set_fact(reader, line->id, "early", json_array());
+		json_array_append_new(get_fact(reader, line->id, "early"), entry_of(reader, line));
+	}
 }
 
-static void read_message_id(struct log_reader *reader, const char *id, const char *text)
+/* Like the ingress, this takes only the first Message-ID of a message. */
+static void read_message_id(struct log_reader *reader, const struct log_line *line)
 {
-	const json_t *early = json_object_get(reader->early, id);
-	json_t *message_id = text_value(text);
+	if (get_fact(reader, line->id, "message_id") != nullptr)
+		return;
+	json_t *message_id = text_value(line->text), *early = get_fact(reader, line->id, "early"), *entry;
+	const char *key;
 
-	json_object_set_new(reader->message_ids, id, message_id);
-	for (size_t i = 0; i < json_array_size(early); i++) {
-		json_t *entry = json_array_get(early, i);
+	set_fact(reader, line->id, "message_id", message_id);
+	if (search_matches_id(&reader->query->search, line->text)) {
+		for (size_t i = 0; i < json_array_size(early); i++)
+			add_entry(reader, line->id, json_array_get(early, i));
+	}
+	json_object_del(json_object_get(reader->facts, line->id), "early");
+	json_t *entries = trace_entries(trace_list_find(&reader->list, line->id));
 
+	json_object_foreach(entries, key, entry)
 		json_object_set(entry, "message_id", message_id);
-		if (search_matches_id(reader->search, json_string_value(message_id)) &&
-		        field_integer(entry, "time") >= reader->search->since)
-			search_append(reader->search, reader->entries, json_incref(entry));
-	}
-	json_object_del(reader->early, id);
 }
 
-/* Tests the last part of a name such as "meshd-relay/outbound/smtp". */
-static bool is_logged_by(const struct log_line *line, const char *program)
+static void read_live(struct log_reader *reader, const struct log_line *line)
 {
-	const char *slash = strrchr(line->program, '/');
-
-	return slash != NULL && strcmp(slash + 1, program) == 0;
+	if (strcmp(line->state, "sent") != 0)
+		set_fact(reader, line->id, "refusal", text_value(line->text));
+	read_result(reader, line);
+	explain_abort(reader, line->id);
 }
 
-/*
- * Returns the first state in `text`, unless that is "sent" and a failure follows. Postfix quotes only the
- * local part of an address, so the first may be the sender's own text.
- */
-static char *find_state(char *text)
+/* Postfix's line follows the milter's, which have the whole reply. 2.8's milter logged no refusals. */
+static void read_refusal(struct log_reader *reader, struct log_line *line)
 {
-	char *status = strstr(text, ", status="), *failure = NULL;
+	const char *reply = json_string_value(get_fact(reader, line->id, "refusal"));
 
-	if (after(status, ", status=sent") != NULL) {
-		failure = strstr(status, ", status=deferred (");
-		if (failure == NULL)
-			failure = strstr(status, ", status=bounced (");
-	}
-	return after(failure != NULL ? failure : status, ", status=");
-}
-
-/* Reads "[, orig_to=<A>], relay=HOST, delay=N, ..., status=STATE (REPLY)". */
-static void read_delivery(struct log_reader *reader, struct log_line *line, char *text)
-{
-	static const char *const states[] = {"sent", "deferred", "bounced", NULL};
-
-	take_address(&text, ", orig_to=<", true);
-	char *state = find_state(text);
-	char *reply = state != NULL ? strstr(state, " (") : NULL;
-
-	if (reply == NULL || reply[strlen(reply) - 1] != ')')
-		return;
-	reply[strlen(reply) - 1] = '\0';
-	*reply = '\0';
-	line->state = state;
-	line->reply = reply + strlen(" (");
-	if (!words_contain(states, state))
-		return;
-	/* discard(8) also logs "sent". */
-	if (strcmp(state, "sent") == 0 && !is_logged_by(line, "smtp") && !is_logged_by(line, "milter"))
-		return;
-	if (is_logged_by(line, "milter") && json_object_get(reader->message_ids, line->id) == NULL &&
-	        !is_match(reader, line))
-		keep_for_message_id(reader, line);
-	else
-		add_if_match(reader, line);
-}
-
-/* Tests for the end of a rejection: " proto=NAME helo=<NAME>". Postfix removes ">" from both names. */
-static bool is_rejection_end(char *text)
-{
-	const char *bracket = strchr(text, '>');
-
-	return after(text, " proto=") != NULL && (bracket == NULL || bracket[1] == '\0');
-}
-
-/* Reads "STEP from CLIENT: REPLY; from=<A> to=<B> ...". REPLY may quote an address that imitates the rest. */
-static void read_rejection(struct log_reader *reader, struct log_line *line, char *text)
-{
-	char *reply = after(strstr(text, "]: "), "]: "), envelope[LOG_LINE_SIZE];
-
-	if (reply == NULL)
-		return;
-	for (char *end = strstr(reply, "; from=<"); end != NULL; end = strstr(end + 1, "; from=<")) {
-		char *rest = envelope;
-
-		snprintf(envelope, sizeof envelope, "%s", end);
-		line->sender = take_address(&rest, "; from=<", true);
-		line->recipient = take_address(&rest, " to=<", true);
-		if (!is_rejection_end(rest))
-			continue;
-		*end = '\0';
+	if (reply != nullptr) {
 		line->state = reply[0] == '4' ? "not_accepted" : "rejected";
-		line->reply = reply;
-		if (line->recipient == NULL)
-			line->recipient = "";
-		add_if_match(reader, line);
-		return;
+		line->text = reply;
 	}
+	if (reply == nullptr || trace_list_find(&reader->list, line->id) == nullptr)
+		read_result(reader, line);
+	end_message(reader, line->id);
 }
 
-/* Postfix logs the last deferral of an expired message, and then this event, which names no recipient. */
-static void mark_expired(struct log_reader *reader, const char *id)
+/* --- The log --- */
+
+/* Moves on to the time of a new line, which ends any gap. */
+static void advance(struct log_reader *reader, const char *stamp)
 {
-	for (size_t i = 0; i < json_array_size(reader->entries); i++) {
-		json_t *entry = json_array_get(reader->entries, i);
+	int64_t previous_s = reader->is_in_gap ? line_time(reader) : 0;
 
-		if (field_equals(entry, "id", id) && field_equals(entry, "state", "deferred"))
-			json_object_set_new(entry, "state", json_string("bounced"));
+	if (strcmp(stamp, reader->stamp) != 0) {
+		snprintf(reader->stamp, sizeof reader->stamp, "%s", stamp);
+		reader->time_s = 0;
 	}
+	if (reader->start_s == 0)
+		reader->start_s = line_time(reader);
+	reader->is_in_gap = false;
+	if (previous_s == 0 || line_time(reader) < reader->query->search.since ||
+	        !trace_query_admits(reader->query, previous_s))
+		return;
+	if (reader->gap_start_s == 0)
+		reader->gap_start_s = previous_s;
+	reader->gap_end_s = line_time(reader);
 }
 
-/* Reads "STAMP HOST PROGRAM[PID]: QUEUE-ID: EVENT". */
 static void read_line(struct log_reader *reader, char *text)
 {
-	struct log_line line = {.stamp = text};
-	char *value;
-	int used = 0;
+	struct log_line line = log_line_parse(text);
 
-	for (char *at = text; *at != '\0'; at++) {
-		if ((unsigned char)*at < ' ')
-			*at = '?';
-	}
-	int fields = sscanf(
-	        text, "%*s %*s %*s %*s %63[^[ ][%*[0-9]]: %32[0-9A-Za-z]: %n", line.program, line.id, &used);
-
-	/* pipe(8) only passes a bounce to the filter, which submits it again under a new queue ID. */
-	if (fields != 2 || used == 0 || is_logged_by(&line, "pipe"))
-		return;
-	bool has_quoting = !is_logged_by(&line, "milter");
-	char *event = text + used;
-
-	if ((value = take_address(&event, "from=<", has_quoting)) != NULL)
-		json_object_set_new(reader->senders, line.id, text_value(value));
-	line.sender = field_text(reader->senders, line.id);
-	/* Only the milter logs both addresses on one line. */
-	line.recipient = take_address(&event, has_quoting ? "to=<" : ", to=<", has_quoting);
-	if (line.recipient != NULL && (value == NULL || !has_quoting)) {
-		read_delivery(reader, &line, event);
-	} else if (after(event, ", status=expired") != NULL ||
-	           after(event, ", status=force-expired") != NULL) {
-		mark_expired(reader, line.id);
-	} else if ((value = take_address(&event, "message-id=<", false)) != NULL) {
-		read_message_id(reader, line.id, value);
-	} else if (after(event, "reject: ") != NULL || after(event, "milter-reject: ") != NULL) {
-		read_rejection(reader, &line, event);
-	} else if (strcmp(event, "removed") == 0) {
-		json_object_del(reader->senders, line.id);
-		json_object_del(reader->message_ids, line.id);
+	if (line.stamp != nullptr)
+		advance(reader, line.stamp);
+	switch (line.event) {
+	case LOG_SENDER:
+		set_fact(reader, line.id, "sender", text_value(line.sender));
+		break;
+	case LOG_MESSAGE_ID:
+		read_message_id(reader, &line);
+		break;
+	case LOG_DELIVERY:
+	case LOG_REJECTION:
+		read_result(reader, &line);
+		break;
+	case LOG_LIVE:
+		read_live(reader, &line);
+		break;
+	case LOG_REFUSAL:
+		read_refusal(reader, &line);
+		break;
+	case LOG_ABORT:
+		set_fact(reader, line.id, "abort_reply", json_string(line.text));
+		explain_abort(reader, line.id);
+		break;
+	case LOG_EXPIRY:
+		change_state(reader, line.id, "deferred", "bounced", nullptr);
+		break;
+	case LOG_END:
+		end_message(reader, line.id);
+		break;
+	case LOG_DISCONNECT:
+		trace_list_link(&reader->list, line.process, nullptr);
+		break;
+	case LOG_GAP:
+		reader->is_in_gap = true;
+		break;
+	case LOG_NOTHING:
+		break;
 	}
 }
 
-json_t *trace_relay_log_text(char *log, struct search *search)
+void trace_relay_log_read(FILE *log, struct trace_query *query, json_t *view)
 {
-	struct log_reader reader = {search, json_object(), json_object(), json_object(), json_array()};
-	char *rest;
+	struct log_reader reader = {.query = query, .list = trace_list_create(query), .facts = json_object()};
+	json_t *entries = json_array();
+	char *line = nullptr;
+	size_t size = 0;
 
-	for (char *line = strtok_r(log, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
+	while (getline(&line, &size, log) > 0) {
+		line[strcspn(line, "\n")] = '\0';
 		read_line(&reader, line);
-	json_decref(reader.senders);
-	json_decref(reader.message_ids);
-	json_decref(reader.early);
-	return reader.entries;
+	}
+	free(line);
+	json_decref(reader.facts);
+	trace_list_finish(&reader.list, entries);
+	trace_sort(entries);
+	json_object_set_new(view, "relay_log", entries);
+	if (reader.start_s == 0)
+		reader.start_s = time(nullptr);
+	if (reader.start_s > query->search.since)
+		json_object_set_new(view, "relay_log_start_time", json_integer(reader.start_s));
+	if (reader.gap_start_s != 0)
+		json_object_set_new(view, "relay_log_gap",
+		        json_pack("{s:I, s:I}", "start_time", (json_int_t)reader.gap_start_s, "end_time",
+		                (json_int_t)reader.gap_end_s));
 }
 
-json_t *trace_relay_log(const struct paths *paths, struct search *search)
+void trace_relay_log(const struct paths *paths, struct trace_query *query, json_t *view)
 {
 	char unit[sizeof "meshd-relay@" + NET_NAME_MAX];
 	const char *const argv[] = {
 	        "journalctl", "--namespace=meshd-relay", "-q", "-o", "cat", "-u", unit, NULL};
-	struct process_result result;
-	json_t *entries = NULL;
+	int fd = -1, status = -1;
 
 	snprintf(unit, sizeof unit, "meshd-relay@%s", paths->net);
-	if (process_run(&(struct process_options){.argv = argv}, &result))
-		entries = trace_relay_log_text(result.output, search);
-	free(result.output);
-	return entries;
+	pid_t pid = process_attach(argv, false, &fd);
+	FILE *log = pid != 0 ? fdopen(fd, "r") : nullptr;
+
+	if (log != nullptr) {
+		trace_relay_log_read(log, query, view);
+		fclose(log);
+		waitpid(pid, &status, 0);
+	}
+	if (status == 0)
+		return;
+	json_object_set_new(view, "relay_log", json_null());
+	json_object_del(view, "relay_log_start_time");
 }

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Searches the log of this machine's relay for `meshctl trace`.
- *
- * Senders and receivers write parts of each line. Fields are therefore read from the left, where Postfix and
- * the milter put their own. A line that can be read as either a delivery or a failure counts as a failure.
+ * Searches the log of this machine's relay for `meshctl trace`. Reads it as a stream, and remembers only the
+ * matches and the messages that are still in progress.
  */
 #pragma once
 
-#include "cli/commands/trace_search.h"
+#include "cli/commands/trace_list.h"
 
 /*
- * Returns a new array with the latest result for each matching recipient, oldest first, or NULL if the log
- * cannot be read. Needs root.
+ * Sets "relay_log" in `view` to the latest result for each matching recipient, oldest first, or to null if
+ * the log cannot be read. Sets "relay_log_start_time" and "relay_log_gap" if they apply. Needs root.
  */
-json_t *trace_relay_log(const struct paths *paths, struct search *search);
+void trace_relay_log(const struct paths *paths, struct trace_query *query, json_t *view);
 
-/* Like trace_relay_log(), but searches the lines in `log`, which it overwrites. Never returns NULL. */
-json_t *trace_relay_log_text(char *log, struct search *search);
+/* Like trace_relay_log(), but reads the lines from `log`. */
+void trace_relay_log_read(FILE *log, struct trace_query *query, json_t *view);

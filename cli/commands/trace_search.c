@@ -20,8 +20,6 @@
 #include "proto/wire/canary.h"
 #include "store/codec/unicode.h"
 
-enum { SHOWN_MAX = 100 };
-
 /* Anything that cannot be an address or a domain is a fragment, as many Message-IDs are. */
 static enum search_kind kind_of(const char *text)
 {
@@ -183,13 +181,4 @@ static bool has_local_part(const char *address, const char *local_part)
 bool is_test_message(const char *recipient)
 {
 	return has_local_part(recipient, CANARY_LOCAL_PART) || has_local_part(recipient, OUTBOUND_PROBE_USER);
-}
-
-void search_append(struct search *search, json_t *list, json_t *message)
-{
-	json_array_append_new(list, message);
-	if (json_array_size(list) > SHOWN_MAX) {
-		search->is_truncated |= field_integer(json_array_get(list, 0), "time") >= search->since;
-		json_array_remove(list, 0);
-	}
 }

@@ -22,7 +22,6 @@ struct search {
 	char folded[SEARCH_FOLDED_SIZE];   /* `text` without case or accents */
 	enum search_kind kind;
 	time_t since;
-	bool is_truncated; /* older matches were omitted */
 };
 
 /* Reads the argument and --since. Prints an error if they are invalid. */
@@ -39,6 +38,3 @@ bool search_matches_id(const struct search *search, const char *id);
 
 /* Returns true for the recipient of one of meshd's own tests, which `trace` leaves out. */
 bool is_test_message(const char *recipient);
-
-/* Appends `message` to `list`, which takes ownership. Only the newest 100 are kept. */
-void search_append(struct search *search, json_t *list, json_t *message);

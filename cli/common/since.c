@@ -55,5 +55,6 @@ bool since_parse(const char *text, time_t now, time_t *out)
 	if (parse_time(text, "%H:%M", now, out))
 		return *out <= now || parse_time(text, "%H:%M", now - 86400, out);
 	return parse_age(text, now, out) || parse_time(text, "%Y-%m-%d", now, out) ||
-	       parse_time(text, "%Y-%m-%d %H:%M", now, out) || parse_time(text, "%Y-%m-%dT%H:%M", now, out);
+	       parse_time(text, "%Y-%m-%d %H:%M", now, out) || parse_time(text, "%Y-%m-%dT%H:%M", now, out) ||
+	       parse_time(text, "%Y-%m-%d %H:%M:%S", now, out);
 }

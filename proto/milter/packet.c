@@ -104,3 +104,10 @@ struct milter_reply milter_reply_smtp(const char *text)
 	}
 	return reply_of('y', bytes_of(line, length + 1));
 }
+
+const char *milter_reply_text(const struct milter_reply *reply)
+{
+	const char *packet = (const char *)reply->data + MILTER_LENGTH_SIZE;
+
+	return packet[0] == 'y' ? packet + 1 : nullptr;
+}

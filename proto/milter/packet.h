@@ -29,6 +29,7 @@ enum milter_command {
 	MILTER_NEGOTIATE = 'O',
 	MILTER_QUIT = 'Q',
 	MILTER_RCPT = 'R', /* path, parameters */
+	MILTER_DATA = 'T',
 };
 
 /* A packet for Postfix, including the length prefix. */
@@ -60,3 +61,6 @@ struct milter_reply milter_reply_discard(void);
  * to 599, other than 421.
  */
 struct milter_reply milter_reply_smtp(const char *text);
+
+/* Returns the text of a reply from milter_reply_smtp(), with each "%" doubled, or NULL for other replies. */
+const char *milter_reply_text(const struct milter_reply *reply);

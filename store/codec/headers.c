@@ -351,8 +351,14 @@ int64_t received_time_extract(struct bytes start)
 {
 	char field[FIELD_SIZE];
 	struct tm date = {.tm_sec = 0}, zone = {.tm_sec = 0};
+	struct bytes value;
 
-	find_field(start, "Received:", field);
+	/* The client's HELO name and recipient come first and can be long, so read only the end. */
+	if (!next_field(&start, "Received:", &value))
+		return 0;
+	size_t length = value.length < FIELD_SIZE ? value.length : FIELD_SIZE - 1;
+
+	snprintf(field, sizeof field, "%.*s", (int)length, (const char *)value.data + value.length - length);
 	const char *at = strrchr(field, ';');
 
 	if (at != NULL)

@@ -3,6 +3,8 @@
 
 import json
 import os
+import re
+import subprocess
 import time
 
 import pytest
@@ -160,12 +162,6 @@ def test_leaves_out_near_misses(search, text):
     assert "No matching message" in search([{**record(1, 1, "delivered"), **HEADERS}], text)
 
 
-def test_suggests_the_recipient_only_after_a_search_for_text(search):
-    assert "try the recipient" in search([], "tia", "--since", "1h")
-    screen = search([], "--since", "1h")
-    assert "No matching message" in screen and "try the recipient" not in screen
-
-
 def test_since_alone_lists_everything_from_the_start_of_yesterday(search):
     today = time.localtime()
     midnight = int(time.mktime((*today[:2], today.tm_mday - 1, 0, 0, 0, 0, 0, -1)))
@@ -224,17 +220,23 @@ def test_outbound_mail_is_queued_or_has_left_the_queue(search):
     screen = search([SENT], "tia", queued=[{**OUTBOUND, "reason": "450 later"}])
     assert "queued at the exit ana" in screen and "> 450 later" in screen and "Handed over" not in screen
     screen = search([SENT], "tia", queued=[{**OUTBOUND, "id": "Q2"}])
-    assert "probably delivered" in screen and screen.endswith("run this on ana: meshctl trace Q1")
+    assert "handed it on" in screen and "bounce" not in screen and "delivered" not in screen
+    assert screen.endswith("run this on ana: meshctl trace Q1")
 
 
 def test_a_bounce_belongs_to_the_message_with_its_queue_id(search):
-    later = {**SENT, "from": "tio@luz.example", "reply": "250 2.0.0 Ok: queued as Q2"}
+    later = {
+        **SENT,
+        "id": record(2, 3, "sent")["id"],
+        "from": "tio@luz.example",
+        "reply": "250 2.0.0 Ok: queued as Q2",
+    }
     bounce = {**record(3, 1, "send-bounced", SENT["recipient"]), "sender": SENT["sender"], "queue_id": "Q1"}
     for since in ("9h", "2h"):
         screen = search([SENT, later, bounce], "tia", "--since", since)
-        assert "Bounced" in screen and "probably" not in screen
+        assert "Bounced" in screen and "Handed over" not in screen and screen.count(" -> ") == 1
     screen = search([SENT, later, bounce], "tio")
-    assert "probably delivered" in screen and "Bounced" not in screen
+    assert "handed it on" in screen and "Bounced" not in screen
 
 
 @pytest.mark.parametrize(
@@ -261,7 +263,7 @@ def test_a_bounce_may_respell_only_a_unicode_recipient(search, recipient, queue_
 )
 def test_says_when_the_fate_of_outbound_mail_is_not_known(search, change, queue):
     screen = search([{**SENT, **change}], "tia", **queue)
-    assert "is not known here" in screen and "probably" not in screen
+    assert "is not known here" in screen and "handed it on" not in screen and "has arrived" not in screen
 
 
 def test_promises_no_bounce_to_a_null_sender(search):
@@ -275,63 +277,242 @@ def test_headers_stay_text(server, search):
     assert "  From: a?  Rejected?[2J? <tia" in server.ok("trace", "tia")
 
 
-RELAY_LOG = """\
+def mailing(number, outcome, count=60, **fields):
+    """Returns the records of one message, whose IDs differ as for inbound mail in 2.8."""
+    fields = {**HEADERS, "message_id": f"{number}@id", **fields}
+    return [{**record(1000 * number + n, 1, outcome, f"m{n}@far.example"), **fields} for n in range(count)]
+
+
+def test_a_mailing_is_one_entry_grouped_by_outcome(server, search):
+    sent = mailing(1, "sent", id=SENT["id"], sender=SENT["sender"], reply=SENT["reply"])
+    bounce = {**record(9, 0, "send-bounced", "m7@far.example"), "queue_id": "Q1", "reply": "550 Who?"}
+    waiting = {**OUTBOUND, "recipient": "m8@far.example", "reason": "450 later"}
+    screen = search([*sent, bounce], "tia", queued=[waiting])
+    assert screen.count("-> 60 recipients") == screen.count("Message-ID") == screen.count("Handed over") == 1
+    assert all(screen.count(f"<m{n}@far.example>") == 1 for n in range(60))
+    assert "<m7@far.example> Bounced" in screen and "<m8@far.example> Not delivered yet" in screen
+    lines = server.ok("trace", "tia").splitlines()
+    assert len(lines) < 40 and max(map(len, lines)) < 80
+    assert len(server.json("trace tia")["messages"]) == 62
+
+
+@pytest.mark.parametrize("outcome", ["delivered", "refused", "deferred", "quarantined", "send-deferred"])
+@pytest.mark.parametrize("fields", [{}, {"message_id": ""}, {"message_id": "", "from": "", "size": 0}])
+def test_mailings_do_not_push_other_mail_out(search, outcome, fields):
+    first, second = (mailing(n, outcome, sender=f"list{n}@a.example", **fields) for n in (1, 2))
+    screen = search([record(1, 2, "delivered"), *first, *second], "--since", "1d")
+    assert screen.count("-> 60 recipients") == 2 and "<marta@luz.example> Delivered" in screen
+
+
+def test_quotes_each_reply_unless_there_are_many(search):
+    refused = [{**each, "reply": f"550 No {each['recipient']}"} for each in mailing(1, "refused")]
+    assert search(refused[:3], "tia").count("> 550 No") == 3
+    screen = search(refused, "tia")
+    assert screen.count("> 550 No") == 1 and "> 550 No m0@far.example The reply is for the first" in screen
+
+
+def test_keeps_different_messages_apart(search):
+    (message,) = mailing(1, "delivered", 1)
+    again = {**message, "id": record(2, 1, "")["id"]}
+    imitation = {**again, "from": "tia@evil.example", "recipient": "m1@far.example"}
+    for other in again, imitation:
+        assert search([message, other], "tia").count("Message-ID") == 2
+
+
+def test_verdicts_before_data_stay_with_their_own_message(search):
+    def refused(number):
+        return {**record(number, 1, "refused", f"gone{number}@luz.example"), "size": 0}
+
+    delivered = {**record(1, 1, "delivered"), **HEADERS}
+    assert "-> 2 recipients From:" in search([refused(1), delivered, refused(2)], "nico")
+    assert "-> <marta@luz.example> From:" in search([refused(1), refused(2), delivered], "nico")
+
+
+def older_pages(run):
+    """Returns the screens of `run(*options)`, following the hints to older messages."""
+    screens = [run()]
+    while hint := re.search(r"add: --until '(.*?)'", screens[-1]):
+        screens.append(run("--until", hint[1]))
+    return screens
+
+
+def test_until_reaches_every_older_message(search):
+    records = [
+        {**record(n, 0, "delivered"), "time": NOW - HOUR + n // 7, "message_id": f"{n}@id"}
+        for n in range(250)
+    ]
+    screens = older_pages(lambda *options: search(records, "nico", *options))
+    found = re.findall(r"<(\d+)@id>", "".join(reversed(screens)))
+    assert len(screens) == 3 and found == [str(n) for n in range(250)]
+
+
+def test_until_shows_what_happened_later(search):
+    bounce = {**record(3, 1, "send-bounced", SENT["recipient"]), "sender": SENT["sender"], "queue_id": "Q1"}
+    screen = search([SENT, bounce, record(4, 1, "delivered")], "example", "--until", "2h", queued=[QUEUED])
+    assert "Bounced" in screen and "Delivered" not in screen and "Queued" not in screen
+
+
+def test_reads_each_envelope_once(server, search, tmp_path):
+    held = mailing(1, "quarantined", id=SENT["id"])
+    directory = server.prefix / "var/lib/meshd-ingress" / NET / "quarantine"
+    for name in ("new", "envelopes"):
+        (directory / name).mkdir(parents=True)
+        (directory / name / SENT["id"]).write_text("".join(json.dumps(each) + "\n" for each in held[1:]))
+    screen = search(held, "tia")
+    assert "<m0@far.example> Was in quarantine" in screen and screen.count("In quarantine") == 1
+    command = [server.meshctl, "--prefix", server.prefix, "trace", "tia"]
+    subprocess.run(["strace", "-o", tmp_path / "calls", *command], capture_output=True, check=False)
+    assert len(re.findall(rf"open.*envelopes/{SENT['id']}", (tmp_path / "calls").read_text())) == 1
+
+
+# --- A relay's log, in the format of Postfix 3.7 and the milter ---
+
+DELAYS = "delay=0.2, delays=0.1/0/0.05/0.05"
+MX, NO_MX = f"relay=mx.far.example[192.0.2.1]:25, {DELAYS}", f"relay=none, {DELAYS}"
+HOME = "relay=10.66.0.21[10.66.0.21]:2525, delay=0.09"
+CLIENT, HELO = "from unknown[198.51.100.10]:", "proto=ESMTP helo=<sender.example>"
+RELAY_LOG = f"""\
 cleanup[1]: A1: message-id=<m1@luz>
 qmgr[1]: A1: from=<eva@luz.example>, size=9, nrcpt=2 (queue active)
-outbound/smtp[1]: A1: to=<nico@far.example>, relay=none, dsn=4.4.1, status=deferred (no route)
-outbound/smtp[1]: A1: to=<nico@far.example>, relay=mx[192.0.2.1]:25, dsn=2.0.0, status=sent (250 Ok (1))
-outbound/smtp[1]: A1: to=<"x>, status=sent (y"@far.example>, relay=none, status=bounced (550 \x1b[2J\xff)
+outbound/smtp[1]: A1: to=<nico@far.example>, {NO_MX}, dsn=4.4.1, status=deferred (no route)
+outbound/smtp[1]: A1: to=<nico@far.example>, {MX}, dsn=2.0.0, status=sent (250 Ok (1))
+outbound/smtp[1]: A1: to=<"x>, status=sent (y"@far.example>, {MX}, dsn=5.0.0, status=bounced (550 \x1b[2J\xff)
 qmgr[1]: A1: removed
-milter[1]: B2: from=<"tia@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Ok)
-smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 550 5.1.1 Who?; from=<tia@far.example> to=<x@y> proto=SMTP
-smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 450 <; from=<tia@> proto=@c>; from=<ines@d> proto=SMTP helo=<e>
-smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 450 Later; from=<> to=<mesh-probe+7@invalid> proto=SMTP
-smtpd[1]: NOQUEUE: reject: RCPT from a[b]: 550 Key; from=<> to=<mesh-probe@vps.example> proto=SMTP
-milter[1]: B3: from=<mesh-probe@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Real)
-smtpd[1]: warning: z[1]: C3: to=<tia@far.example>, relay=none, status=sent (forged)
+milter[1]: B2: from=<"tia@far.example>, to=<marta@luz.example>, {HOME}, status=sent (250 Ok)
+smtpd[1]: NOQUEUE: milter-reject: RCPT {CLIENT} 550 5.1.1 Who?; from=<tia@far.example> to=<x@y> {HELO}
+smtpd[1]: NOQUEUE: reject: RCPT {CLIENT} 450 <; from=<tia@> proto=@c>; from=<ines@d> {HELO}
+smtpd[1]: NOQUEUE: reject: RCPT {CLIENT} 450 Later; from=<> to=<mesh-probe+7@invalid> {HELO}
+smtpd[1]: NOQUEUE: reject: RCPT {CLIENT} 550 Key; from=<> to=<mesh-probe@vps.example> {HELO}
+milter[1]: B3: from=<mesh-probe@far.example>, to=<marta@luz.example>, {HOME}, status=sent (250 Real)
+smtpd[1]: warning: z[1]: C3: to=<tia@far.example>, {NO_MX}, status=sent (forged)
 qmgr[1]: D4: from=<pepe@luz.example>, size=9, nrcpt=1 (queue active)
-outbound/smtp[1]: D4: to=<a@b.example>, relay=none, status=deferred (no route)
+outbound/smtp[1]: D4: to=<a@b.example>, {NO_MX}, dsn=4.4.1, status=deferred (no route)
 qmgr[1]: D4: from=<pepe@luz.example>, status=expired, returned to sender
 qmgr[1]: E5: from=<odd@far.example(>, to=<b>, status=sent (250 Ok))>, size=9, nrcpt=2 (queue active)
-smtp[1]: E5: to=<a@b.example>, orig_to=<a@b.example(>, status=sent (250 Ok))>, status=deferred (no route)
-discard[1]: E5: to=<double-bounce@vps>, relay=none, status=sent (vps)
-pipe[1]: F6: to=<odd@far.example>, relay=mesh-dsn, status=sent (delivered via mesh-dsn service)
-milter[1]: G7: from=<g@far.example>, to=<marta@luz.example>, relay=a[b]:1, status=sent (250 Early)
-milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, relay=a[b]:1, status=sent (250 Early too)
-milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, relay=a[b]:1, status=forged (250 No such state)
-milter[1]: G7: from=<g@far.example>, to=<mesh-probe@luz.example>, relay=a[b]:1, status=sent (250 A test)
+smtp[1]: E5: to=<a@b.example>, orig_to=<a@b.example(>, {MX}, status=sent ())>, {NO_MX}, status=deferred (no)
+discard[1]: E5: to=<double-bounce@vps>, {NO_MX}, dsn=2.0.0, status=sent (vps)
+pipe[1]: F6: to=<odd@far.example>, relay=mesh-dsn, {DELAYS}, status=sent (delivered via mesh-dsn service)
+milter[1]: G7: from=<g@far.example>, to=<marta@luz.example>, {HOME}, status=sent (250 Early)
+milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, {HOME}, status=sent (250 Early too)
+milter[1]: G7: from=<g@far.example>, to=<sol@luz.example>, {HOME}, status=forged (250 No such state)
+milter[1]: G7: from=<g@far.example>, to=<mesh-probe@luz.example>, {HOME}, status=sent (250 A test)
 cleanup[1]: G7: message-id=<late@far.example>
 """
 
 
-def test_a_relay_searches_its_log(server, trace, tmp_path):
-    stamp = time.strftime("%b %d %H:%M:%S", time.localtime(NOW - HOUR))
-    lines = "".join(f"{stamp} vps meshd-relay/{line}\n" for line in RELAY_LOG.splitlines())
-    (tmp_path / "log").write_bytes(lines.encode("latin-1"))
-    journalctl = tmp_path / "journalctl"
-    journalctl.write_text(f"#!/bin/sh\ncat {tmp_path}/log\n")
-    journalctl.chmod(0o755)
-    path = f"{tmp_path}:{os.environ['PATH']}"
+class RelayLog:
+    """A relay's journal, and searches in it."""
 
-    def logged(*words):
-        output = server.ok("--json", "trace", *words, PATH=path)
+    def __init__(self, server, directory):
+        self._server, self.file = server, directory / "log"
+        self._path = f"{directory}:{os.environ['PATH']}"
+        (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
+        (directory / "journalctl").write_text(f"#!/bin/sh\ncat {self.file}\n")
+        (directory / "journalctl").chmod(0o755)
+        self.file.touch()
+
+    def add(self, *lines, at=NOW - HOUR):
+        stamp = time.strftime("%b %d %H:%M:%S", time.localtime(at))
+        with self.file.open("a", encoding="latin-1") as file:
+            file.writelines(f"{stamp} vps meshd-relay/{line}\n" for line in lines)
+
+    def screen(self, *words):
+        return self._server.ok("trace", *words, PATH=self._path)
+
+    def results(self, *words):
+        output = self._server.ok("--json", "trace", *words, PATH=self._path)
         schema.check("trace", output)
         return [(each["state"], each["reply"]) for each in json.loads(output)["relay_log"]]
 
-    assert "relay_log" not in server.ok("--json", "trace", "eva", PATH=path)
-    assert "two days" not in server.ok("trace", "nobody", PATH=path)
-    (server.prefix / "var/spool/meshd-relay" / NET).mkdir(parents=True)
+
+@pytest.fixture
+def log(server, search, tmp_path):
+    search([], "nobody")
+    assert "relay_log" not in server.json("trace nobody")
+    return RelayLog(server, tmp_path)
+
+
+def test_a_relay_searches_its_log(log):
+    log.add(*RELAY_LOG.splitlines())
     for text in ("eva@luz.example", "A1", "<m1@luz>"):
-        assert logged(text) == [("sent", "250 Ok (1)"), ("bounced", "550 ?[2J?")]
-    assert logged("tia") == [("sent", "250 Ok"), ("rejected", "550 5.1.1 Who?")]
-    assert logged("pepe") == [("bounced", "no route")]
-    assert logged("ines") == [("not_accepted", "450 <; from=<tia@> proto=@c>")]
-    assert logged("mesh-probe") == [("sent", "250 Real")]
-    assert logged("odd") == [("deferred", "no route")]
+        assert log.results(text) == [("sent", "250 Ok (1)"), ("bounced", "550 ?[2J?")]
+    assert log.results("tia") == [("sent", "250 Ok"), ("rejected", "550 5.1.1 Who?")]
+    assert log.results("pepe") == [("bounced", "no route")]
+    assert log.results("ines") == [("not_accepted", "450 <; from=<tia@> proto=@c>")]
+    assert log.results("mesh-probe") == [("sent", "250 Real")]
+    assert log.results("odd") == [("deferred", "no")]
     for text in ("<late@far.example>", "G7", "g@far.example"):
-        assert logged(text) == [("sent", "250 Early"), ("sent", "250 Early too")]
-    assert logged("--since", "30m") == logged("--since", "30m", "<late@far.example>") == []
-    assert "at most two days" in server.ok("trace", "nobody", PATH=path)
-    assert f"{local_time(1)}  <eva@luz.example> -> <nico@far.example>" in server.ok("trace", "A1", PATH=path)
-    (tmp_path / "log").unlink()
-    assert "log could not be read" in server.ok("trace", "eva", PATH=path)
+        assert log.results(text) == [("sent", "250 Early"), ("sent", "250 Early too")]
+    assert log.results("--since", "30m") == log.results("--since", "30m", "<late@far.example>") == []
+    assert f"{local_time(1)}  <eva@luz.example> -> 2 recipients" in log.screen("A1")
+    log.file.unlink()
+    assert "log could not be read" in log.screen("eva")
+
+
+@pytest.mark.parametrize("is_home", [False, True])
+def test_no_match_takes_two_lines_and_says_where_the_log_begins(server, log, is_home):
+    log.add("smtpd[1]: connect from unknown[198.51.100.10]")
+    if is_home:
+        server.append("domains", "luz.example\n")
+    first, second = log.screen("nobody").splitlines()
+    assert "No matching message" in first and local_time(1)[:-3] in second
+    assert "relay's" not in log.screen("nobody", "--since", "30m").partition("\n")[2]
+
+
+def test_reports_gaps_that_concern_the_search(log):
+    log.add("cleanup[1]: A1: message-id=<1@x>", at=NOW - 3 * HOUR)
+    assert "gaps" not in log.screen("nobody")
+    with log.file.open("a") as file:
+        file.write(f"Suppressed 30002 messages from meshd-relay@{NET}.service\n")
+    log.add("smtpd[1]: connect from unknown[198.51.100.10]", at=NOW - 2 * HOUR)
+    assert f"gaps from {local_time(3)} to {local_time(2)}" in log.screen("nobody")
+    assert log.results("nobody") == []
+    assert "gaps" not in log.screen("nobody", "--since", "1h") + log.screen("nobody", "--until", "4h")
+
+
+@pytest.mark.parametrize(
+    ("reply", "state"),
+    [("4.7.1 Greylisted", "not_accepted"), ("5.7.1 Spam", "rejected"), ("Temporary problem", "declined")],
+)
+def test_postfix_logs_a_refused_message_without_its_reply_code(log, reply, state):
+    log.add(f"cleanup[1]: A1: milter-reject: END-OF-MESSAGE {CLIENT} {reply}; from=<a@b> to=<c@d> {HELO}")
+    assert log.results("A1") == [(state, reply)]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_explains_an_aborted_message_if_postfix_does(log, order):
+    aborted = f"milter[1]: A1: from=<a@b>, to=<c@d>, {HOME}, status=aborted (Postfix did not accept it)"
+    log.add(*[aborted, "cleanup[1]: warning: A1: message rejected: hopcount exceeded"][::order])
+    log.add(aborted.replace("A1", "B2"))
+    assert log.results("c@d") == [("rejected", "554 5.4.0 Error: too many hops"), ("declined", "")]
+
+
+def test_a_reply_cannot_change_the_outcome(log):
+    reply = "250 ok), status=bounced (550 no"
+    log.add(f"outbound/smtp[1]: A1: to=<c@d>, {MX}, dsn=2.0.0, status=sent ({reply})")
+    assert log.results("A1") == [("sent", reply)]
+    assert "(sender unknown) -> <c@d>" in log.screen("A1")
+
+
+def test_a_cut_reply_keeps_its_outcome(log):
+    log.add("smtp[1]: " + f"A1: to=<c@d>, {MX}, dsn=5.7.1, status=bounced (550 {'word ' * 500})"[:2000])
+    ((state, reply),) = log.results("A1")
+    assert state == "bounced" and reply.startswith("550 word") and reply.endswith("...")
+
+
+def test_a_reused_queue_id_is_another_message(log):
+    for name in ("one", "two"):
+        log.add(
+            f"cleanup[1]: A1: message-id={name}@id",
+            f"milter[1]: A1: from=<a@b>, to=<c@d>, {HOME}, status=sent (250 {name})",
+            f"cleanup[1]: A1: milter-discard: END-OF-MESSAGE {CLIENT} milter triggers DISCARD action; ",
+        )
+    assert log.results("one@id") == [("sent", "250 one")] and log.screen("A1").count("Message-ID") == 2
+
+
+def test_a_relay_counts_messages_and_reaches_older_ones(log):
+    for n in range(150):
+        rejected = f"smtpd[1]: NOQUEUE: reject: RCPT {CLIENT} 550 No; from=<s{n}@b> to=<{{}}@d> {HELO}"
+        log.add(*map(rejected.format, "xyz"), "smtpd[1]: disconnect from unknown[::1]", at=NOW - HOUR + n)
+    screens = older_pages(lambda *options: log.screen("@b", *options))
+    assert [each.count("-> 3 recipients") for each in screens] == [100, 50]

@@ -371,17 +371,17 @@ def test_trace_tells_the_fate_of_outbound_mail_from_its_from_address(community, 
 
     send("arrives")
     send("bounces", "nadie@outside.example")
-    command = re.search(r"on vps: (meshctl trace \w+)", fate(community, "arrives", "probably delivered"))[1]
+    command = re.search(r"on vps: (meshctl trace \w+)", fate(community, "arrives", "handed it on"))[1]
     assert "> 250 2.0.0 Ok" in community.wait_for_output("vps", command, "Sent: the next server accepted")
     screen = fate(community, "bounces", "Bounced: the exit vps")
-    assert "550 5.1.1" in screen and "probably" not in screen
+    assert "550 5.1.1" in screen and "handed it on" not in screen
 
     community.external.sh("postconf -e smtpd_data_restrictions=defer; systemctl reload postfix")
     send("waits")
     assert "queued at the exit vps" in fate(community, "waits", "Try again later")
     community.external.sh("postconf -X smtpd_data_restrictions; systemctl reload postfix")
     community["vps"].sh("meshctl queue flush luz")
-    fate(community, "waits", "probably delivered")
+    fate(community, "waits", "handed it on")
     for name in ("luz", "vps"):
         schema.check("trace", community[name].sh("meshctl --json trace --since 1h"))
 

@@ -197,38 +197,78 @@ void fuzz_message_records(struct bytes input)
 
 /* --- The relay's log --- */
 
-/* Returns the entries in `log`, which this frees. */
+/* Returns the view with the entries in `log`, which this frees. */
 static json_t *search_relay_log(struct buffer log)
 {
-	char *text = buffer_take_text(&log);
-	json_t *entries = trace_relay_log_text(text, &(struct search){.kind = SEARCH_FRAGMENT});
+	json_t *view = json_object();
 
-	free(text);
-	return entries;
+	buffer_append(&log, "\n", 1); /* fmemopen() may refuse an empty buffer */
+	FILE *file = fmemopen(log.data, log.length, "r");
+
+	INVARIANT(file != nullptr);
+	trace_relay_log_read(file, &(struct trace_query){.search.kind = SEARCH_FRAGMENT}, view);
+	fclose(file);
+	buffer_fini(&log);
+	return view;
 }
 
-/* Puts `text` in each place where Postfix logs other people's text about a message that it cannot deliver. */
-static void check_no_forged_delivery(const char *text)
+/* A line of Postfix's log, with other people's text between `before` and `after`. */
+struct log_field {
+	const char *program, *before, *after;
+	const char *removed; /* characters that cannot occur in the text, and which become "?" */
+	const char *state;   /* of the line's only entry, or NULL if it has none */
+	const char *sender;  /* NULL if the text is part of it */
+};
+
+#define CLIENT "NOQUEUE: reject: RCPT from unknown[192.0.2.9]: "
+#define DELAYS "delay=0.1, delays=0.1/0/0/0, "
+#define AT_MX "A1: to=<c@d>, relay=mx[192.0.2.1]:25, " DELAYS
+
+static const struct log_field log_fields[] = {
+        {"smtpd", CLIENT "450 4.1.1 <", ">: Later; from=<a@b> to=<c@d> proto=ESMTP helo=<e>", "",
+                "not_accepted", "a@b"},
+        {"smtpd", CLIENT "550 5.1.1 No; from=<\"", "\"@b> to=<c@d> proto=ESMTP helo=<e>", "\"\\", "rejected",
+                nullptr},
+        {"smtpd", CLIENT "550 5.1.1 No; from=<a@b> to=<\"", "\"@d> proto=ESMTP helo=<e>", "\"\\", "rejected",
+                "a@b"},
+        {"smtpd", CLIENT "550 5.1.1 No; from=<a@b> to=<c@d> proto=ESMTP helo=<", ">", " <>()\\\";@",
+                "rejected", "a@b"},
+        {"smtpd", "warning: Illegal address syntax from unknown[192.0.2.9] in RCPT command: ", "", "",
+                nullptr, nullptr},
+        {"cleanup", "A1: message-id=", "", "", nullptr, nullptr},
+        {"qmgr", "A1: from=<", ">, size=9, nrcpt=1 (queue active)", "", nullptr, nullptr},
+        {"smtp", "A1: to=<\"", "\"@d>, relay=none, " DELAYS "dsn=4.4.1, status=deferred (no route)", "\"\\",
+                "deferred", ""},
+        {"smtp", "A1: to=<c@d>, orig_to=<c@d(", ")>, relay=none, " DELAYS "dsn=5.4.4, status=bounced (no)",
+                "@", "bounced", ""},
+        {"smtp", "A1: to=<c@d>, orig_to=<@", ":c@d>, relay=none, " DELAYS "dsn=5.4.4, status=bounced (no)",
+                ":", "bounced", ""},
+        {"smtp", AT_MX "dsn=2.0.0, status=sent (250 ", ")", "", "sent", ""},
+        {"smtp", AT_MX "dsn=5.0.0, status=bounced (550 ", ")", "", "bounced", ""},
+};
+
+/* Text inside a field never changes the outcome. If it makes Postfix cut the line, the entry may be lost. */
+static void check_field(const struct log_field *field, const char *text)
 {
-	static const char *const lines[][2] = {
-	        {"smtpd[1]: NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 550 ",
-	                "; from=<a@b> to=<c@d> proto=SMTP"},
-	        {"cleanup[1]: A1: message-id=", ""},
-	        {"qmgr[1]: A1: from=<", ">, size=9, nrcpt=1 (queue active)"},
-	        {"smtp[1]: A1: to=<", ">, relay=none, dsn=4.4.1, status=deferred (no route)"},
-	        {"smtp[1]: A1: to=<a@b>, orig_to=<",
-	                ">, relay=none, dsn=5.4.4, status=bounced (no such host)"},
-	        {"smtp[1]: A1: to=<a@b>, relay=mx[192.0.2.1]:25, dsn=5.0.0, status=bounced (", ")"},
-	};
+	char inserted[2001], event[2001]; /* Postfix's limit */
 	struct buffer log = {.max = SIZE_MAX};
 
-	for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
-		buffer_append_texts(
-		        &log, "Jan 05 14:00:00 vps meshd-relay/", lines[i][0], text, lines[i][1], "\n");
-	json_t *entries = search_relay_log(log);
+	snprintf(inserted, sizeof inserted, "%s", text);
+	for (char *at = inserted; (at = strpbrk(at, field->removed)) != nullptr;)
+		*at = '?';
+	bool is_cut = snprintf(event, sizeof event, "%s%s%s", field->before, inserted, field->after) >=
+	              (int)sizeof event - 1;
 
-	INVARIANT(find_by_field(entries, "state", "sent") == NULL);
-	json_decref(entries);
+	buffer_append_texts(&log, "Jan 05 14:00:00 vps meshd-relay/", field->program, "[1]: ", event);
+	json_t *view = search_relay_log(log);
+	const json_t *entries = json_object_get(view, "relay_log"), *entry = json_array_get(entries, 0);
+
+	if (field->state == nullptr)
+		INVARIANT(entry == nullptr);
+	else if (!is_cut || entry != nullptr)
+		INVARIANT(field_equals(entry, "state", field->state) &&
+		          (field->sender == nullptr || field_equals(entry, "sender", field->sender)));
+	json_decref(view);
 }
 
 void fuzz_relay_log(struct bytes input)
@@ -236,11 +276,12 @@ void fuzz_relay_log(struct bytes input)
 	char *text = fuzz_string(fuzz_take_line(&input));
 	struct buffer log = {.max = SIZE_MAX};
 
-	check_no_forged_delivery(text);
+	for (size_t i = 0; i < ARRAY_COUNT(log_fields); i++)
+		check_field(&log_fields[i], text);
 	free(text);
 
 	buffer_append(&log, input.data, input.length);
-	json_t *view = json_pack("{s:o}", "relay_log", search_relay_log(log));
+	json_t *view = search_relay_log(log);
 
 	output_init(false, false);
 	fuzz_capture_begin();

@@ -17,7 +17,7 @@ void fuzz_meshctl(struct bytes input);
 void fuzz_message_records(struct bytes input);
 
 /*
- * Input: a line with an address or a reply, which must not make `trace` report a failure as sent. The rest is
+ * Input: a line of text, which must not change an outcome in `trace` from any field of the log. The rest is
  * a relay's log.
  */
 void fuzz_relay_log(struct bytes input);

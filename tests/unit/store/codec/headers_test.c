@@ -179,6 +179,20 @@ static void reads_the_time_of_the_first_received_header(void **state)
 	assert_int_equal(received_at("Fri, 15 Jan 1927 08:00:00 +0000"), 0);
 }
 
+static void a_long_helo_name_does_not_set_the_time(void **state)
+{
+	char message[2200];
+
+	(void)state;
+	for (int length = 900; length < 2000; length++) {
+		snprintf(message, sizeof message,
+		        "Received: from %0*d\n\tfor <\"; Fri, 1 Jan 2021 00:00:00 +0000\"@luz.test>;"
+		        " Fri, 15 Jan 2027 08:00:00 +0000 (UTC)\n\n",
+		        length, 0);
+		assert_int_equal(received_time_extract(text_bytes(message)), 1800000000);
+	}
+}
+
 static void finds_the_domain_of_each_signature(void **state)
 {
 	char message[4096];
@@ -209,6 +223,7 @@ static void finds_the_domain_of_each_signature(void **state)
 
 UNIT_MAIN(T(finds_the_domain_of_each_signature), T(finds_the_address_and_name_in_from),
         T(bounds_the_message_id), T(reads_the_time_of_the_first_received_header),
-        T(extracts_and_unfolds_first_subject), T(decodes_words_in_utf_8_and_latin_1),
-        T(converts_the_character_sets_of_mail), T(leaves_malformed_encoded_word_unchanged),
-        T(replaces_terminal_and_bidi_control_characters), T(truncates_long_subject_at_character_boundary))
+        T(a_long_helo_name_does_not_set_the_time), T(extracts_and_unfolds_first_subject),
+        T(decodes_words_in_utf_8_and_latin_1), T(converts_the_character_sets_of_mail),
+        T(leaves_malformed_encoded_word_unchanged), T(replaces_terminal_and_bidi_control_characters),
+        T(truncates_long_subject_at_character_boundary))
