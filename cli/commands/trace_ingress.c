@@ -265,18 +265,18 @@ static void add_bounce(struct collector *collector, const struct message_record 
 static json_t *find_copy(
         struct collector *collector, struct trace_list *list, const struct message_record *record)
 {
+	const struct list_key copy = key_of(record->id, record->recipient);
+	json_t *message = trace_list_find(&collector->logged, copy.text);
 	struct message_record arrival = *record;
-	json_t *message = trace_list_find(&collector->logged, key_of(direction_of(record), record->id).text);
 
 	snprintf(arrival.outcome, sizeof arrival.outcome, "%s", outcome_name(OUTCOME_QUARANTINED));
-	json_t *entry = get_entry(message, arrival.outcome, record->recipient);
-
-	if (field_equals(entry, "id", record->id))
-		return entry;
-	if (message == nullptr || entry != nullptr)
-		message = find_or_add(list, &arrival);
-	return message != nullptr ? put_entry(message, arrival.outcome, entry_of(record, "left_quarantine"))
-	                          : nullptr;
+	if (message != nullptr)
+		return get_entry(message, arrival.outcome, record->recipient);
+	message = find_or_add(list, &arrival);
+	if (message == nullptr)
+		return nullptr;
+	trace_list_link(list, copy.text, message);
+	return put_entry(message, arrival.outcome, entry_of(record, "left_quarantine"));
 }
 
 /* Returns the entry for a record of an envelope, or NULL if that is not to be listed. */

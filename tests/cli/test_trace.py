@@ -352,6 +352,13 @@ def test_until_shows_what_happened_later(search):
     assert "Bounced" in screen and "Delivered" not in screen and "Queued" not in screen
 
 
+def test_a_release_finds_its_copy_of_a_message_that_was_sent_twice(search):
+    first = {**mailing(1, "quarantined", 2)[1], "id": record(1, 1, "")["id"]}
+    again = mailing(1, "quarantined", 2, id=record(2, 1, "")["id"])
+    screen = search([first, *again, {**again[0], "outcome": "released"}], "tia")
+    assert screen.count("<m0@far.example>") == screen.count("Released to") == 1
+
+
 def test_reads_each_envelope_once(server, search, tmp_path):
     held = mailing(1, "quarantined", id=SENT["id"])
     directory = server.prefix / "var/lib/meshd-ingress" / NET / "quarantine"
