@@ -51,21 +51,29 @@ size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out)
 	return written;
 }
 
-size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out)
+size_t data_encode(struct data_encoder *encoder, struct bytes input, uint8_t *out)
 {
 	size_t written = 0;
 
 	for (size_t i = 0; i < input.length; i++) {
 		uint8_t c = input.data[i];
 
-		if (c == '.' && *is_line_start)
+		if (c == '.' && !encoder->is_in_line)
 			out[written++] = '.';
-		if (c == '\n')
+		if (c == '\n' && !encoder->is_after_cr)
 			out[written++] = '\r';
 		out[written++] = c;
-		*is_line_start = c == '\n';
+		encoder->is_in_line = c != '\n';
+		encoder->is_after_cr = c == '\r';
 	}
 	return written;
+}
+
+struct bytes data_encode_end(const struct data_encoder *encoder)
+{
+	if (encoder->is_after_cr)
+		return text_bytes("\n.\r\n");
+	return text_bytes(encoder->is_in_line ? "\r\n.\r\n" : ".\r\n");
 }
 
 void header_counter_feed(struct header_counter *counter, struct bytes chunk)

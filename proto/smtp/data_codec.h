@@ -28,11 +28,19 @@ enum data_state {
  */
 size_t data_decode(enum data_state *state, struct bytes *input, uint8_t *out);
 
+/* Zero-initialize for each message. */
+struct data_encoder {
+	bool is_in_line, is_after_cr;
+};
+
 /*
- * Encodes a chunk of a spooled message. Initialize `*is_line_start` to true. `out` must be twice the size of
- * the input. Returns the number of bytes written.
+ * Encodes a chunk of a message whose lines end in LF or CRLF. `out` must be twice the size of the input.
+ * Returns the number of bytes written.
  */
-size_t data_encode(bool *is_line_start, struct bytes input, uint8_t *out);
+size_t data_encode(struct data_encoder *encoder, struct bytes input, uint8_t *out);
+
+/* Returns the final dot, preceded by a line ending if the last line lacks one. The bytes are static. */
+struct bytes data_encode_end(const struct data_encoder *encoder);
 
 /*
  * Counts how often one line occurs in a message's header, for loop detection. To start, set `line` and zero

@@ -242,24 +242,14 @@ enum exchange_action exchange_restart(struct exchange *exchange, const struct ex
 
 enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)
 {
-	for (size_t i = 0; i < input.length; i++) {
-		enum exchange_action action;
-		enum smtp_line kind;
+	enum smtp_line kind = reply_read(&exchange->reader, &input, &exchange->reply);
+	enum exchange_action action;
 
-		if (input.data[i] != '\n') {
-			if (input.data[i] != '\r' && exchange->line_length < sizeof exchange->line)
-				exchange->line[exchange->line_length++] = (char)input.data[i];
-			continue;
-		}
-		kind = smtp_reply_add_line(&exchange->reply, bytes_of(exchange->line, exchange->line_length));
-		exchange->line_length = 0;
-		if (kind == SMTP_LINE_MORE)
-			continue;
-		action = kind == SMTP_LINE_LAST ? on_reply(exchange) : finish_without_reply(exchange);
-		exchange->reply = (struct smtp_reply){.code = 0};
-		return action;
-	}
-	return ACTION_READ;
+	if (kind == SMTP_LINE_MORE)
+		return ACTION_READ;
+	action = kind == SMTP_LINE_LAST ? on_reply(exchange) : finish_without_reply(exchange);
+	exchange->reply = (struct smtp_reply){.code = 0};
+	return action;
 }
 
 enum exchange_action exchange_tls_ready(struct exchange *exchange)

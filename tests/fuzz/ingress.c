@@ -142,10 +142,10 @@ static void check_message(struct bytes spooled)
 	struct header_counter passes = {.line = "X-Loop: a\n"};
 	struct dsn_failure failure;
 	enum data_state state = DATA_LINE_START;
-	bool is_line_start = true;
-	size_t length = data_encode(&is_line_start, spooled, stream);
+	struct data_encoder encoder = {};
+	size_t length = data_encode(&encoder, spooled, stream);
 
-	INVARIANT(is_line_start);
+	INVARIANT(!encoder.is_in_line);
 	for (size_t i = 0; i < length; i++)
 		INVARIANT((stream[i] == '\n') == (i > 0 && stream[i - 1] == '\r'));
 	memcpy(stream + length, ".\r\n", sizeof ".\r\n");

@@ -50,7 +50,7 @@ struct exit_link {
 	bool is_cached; /* `stream` has carried an earlier message */
 	enum phase phase;
 	struct exchange exchange;
-	bool is_line_start;
+	struct data_encoder encoder;
 	struct bytes pending; /* unsent output; flushed before the next step */
 	uint8_t buffer[2 * EXIT_CHUNK_MAX];
 };
@@ -326,7 +326,7 @@ static void on_start(uv_timer_t *timer)
 		return;
 	}
 	if (link->request == SUBMIT_END) {
-		link->pending = text_bytes(".\r\n"); /* decoded data always ends with a newline */
+		link->pending = data_encode_end(&link->encoder);
 		link->phase = PHASE_DIALOGUE;
 		restart_timeout(link);
 	} else {
@@ -343,7 +343,6 @@ struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback
 	link->callback = callback;
 	link->context = context;
 	link->plan = (struct exchange_plan){.helo = EXIT_HELO_NAME, .needs_tls = true};
-	link->is_line_start = true;
 	uv_timer_init(&ingress->loop, &link->start_timer);
 	link->start_timer.data = link;
 	return link;
@@ -366,7 +365,7 @@ bool exit_link_write(struct exit_link *link, struct bytes chunk)
 	INVARIANT(link->phase == PHASE_IDLE && chunk.length <= EXIT_CHUNK_MAX);
 	if (link->is_lost)
 		return true;
-	link->pending = bytes_of(link->buffer, data_encode(&link->is_line_start, chunk, link->buffer));
+	link->pending = bytes_of(link->buffer, data_encode(&link->encoder, chunk, link->buffer));
 	result = stream_write(link->stream, &link->pending);
 	if (result == STREAM_FAILED)
 		record_failure(link, failure_reason(FAILURE_CLOSED));

@@ -6,11 +6,16 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "agent/jobs/blocking_io.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
+#include "proto/smtp/data_codec.h"
+#include "proto/smtp/proxy_header.h"
+#include "proto/smtp/reply_reader.h"
+#include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "proto/util/clock.h"
 #include "proto/util/reason.h"
@@ -67,56 +72,38 @@ static bool send_bytes(const struct smtp_session *session, struct bytes data)
 	return true;
 }
 
-/* Reads more data into the input buffer, which must not be full. Returns false and sets errno on failure. */
+/* Refills the input buffer. Returns false and sets errno on failure. */
 static bool receive_bytes(struct smtp_session *session)
 {
-	uint8_t *end = session->input + session->input_length;
-	size_t space = sizeof session->input - session->input_length, length = 0;
+	size_t length = 0;
 	int status;
 
 	if (session->tls == NULL) {
-		ssize_t received =
-		        blocking_receive(session->socket_fd, end, space, session->step_deadline_ms);
+		ssize_t received = blocking_receive(
+		        session->socket_fd, session->input, sizeof session->input, session->step_deadline_ms);
 
 		if (received == 0)
 			errno = ECONNRESET;
 		length = received > 0 ? (size_t)received : 0;
 	} else {
 		do
-			status = SSL_read_ex(session->tls, end, space, &length);
+			status = SSL_read_ex(session->tls, session->input, sizeof session->input, &length);
 		while (status != 1 && wait_for_tls(session, status));
 	}
-	session->input_length += length;
+	session->unread = bytes_of(session->input, length);
 	return length > 0;
 }
 
 /* --- Commands and replies --- */
 
-/* Moves the line ending at `newline` from the input buffer into `session->reply`. */
-static enum smtp_line take_line(struct smtp_session *session, const uint8_t *newline)
-{
-	size_t used = (size_t)(newline - session->input) + 1;
-	size_t length = used > 1 && newline[-1] == '\r' ? used - 2 : used - 1;
-	enum smtp_line kind = smtp_reply_add_line(&session->reply, bytes_of(session->input, length));
-
-	session->input_length -= used;
-	memmove(session->input, session->input + used, session->input_length);
-	return kind;
-}
-
 static enum smtp_status read_reply(struct smtp_session *session)
 {
-	enum smtp_line kind = SMTP_LINE_MORE;
+	struct reply_reader reader = {};
+	enum smtp_line kind;
 
 	session->reply = (struct smtp_reply){.code = 0};
-	while (kind == SMTP_LINE_MORE) {
-		const uint8_t *newline = memchr(session->input, '\n', session->input_length);
-
-		if (newline != NULL)
-			kind = take_line(session, newline);
-		else if (session->input_length == sizeof session->input)
-			kind = SMTP_LINE_MALFORMED;
-		else if (!receive_bytes(session))
+	while ((kind = reply_read(&reader, &session->unread, &session->reply)) == SMTP_LINE_MORE) {
+		if (!receive_bytes(session))
 			return fail(session, errno == ETIMEDOUT ? failure_reason(FAILURE_SILENT)
 			                                        : failure_reason(FAILURE_CLOSED));
 	}
@@ -181,15 +168,15 @@ enum smtp_status smtp_command(struct smtp_session *session, const char *format, 
 enum smtp_status smtp_open_with_proxy_header(
         struct smtp_session *session, const struct endpoint *to, int64_t timeout_ms)
 {
+	char header[PROXY_HEADER_SIZE];
 	struct endpoint own;
 
 	if (!smtp_connect(session, NULL, to, timeout_ms))
 		return SMTP_FAILED;
 	if (!socket_local_endpoint(session->socket_fd, &own))
 		return fail(session, sockaddr_error(errno));
-	return smtp_command(session, "PROXY TCP%d %s %s %u %u",
-	        own.address.length == ADDRESS_V4_BYTES ? 4 : 6, address_text(&own.address).text,
-	        address_text(&to->address).text, own.port, to->port);
+	proxy_header_write(&own, to, header);
+	return send_and_read_reply(session, text_bytes(header));
 }
 
 enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
@@ -203,21 +190,21 @@ enum smtp_status smtp_hello(struct smtp_session *session, const char *own_name)
 
 enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message)
 {
-	struct buffer stuffed = {.max = SIZE_MAX};
 	enum smtp_status status = smtp_command(session, "DATA");
 
 	if (status == SMTP_OK)
 		return fail(session, failure_reason(FAILURE_NOT_SMTP));
 	if (status != SMTP_CONTINUE)
 		return status;
-	for (size_t i = 0; i < message.length; i++) {
-		if (message.data[i] == '.' && (i == 0 || message.data[i - 1] == '\n'))
-			buffer_append_texts(&stuffed, "."); /* RFC 5321 4.5.2 */
-		buffer_append(&stuffed, &message.data[i], 1);
-	}
-	buffer_append_texts(&stuffed, ".\r\n");
-	status = send_and_read_reply(session, buffer_bytes(&stuffed));
-	buffer_fini(&stuffed);
+
+	struct data_encoder encoder = {};
+	uint8_t *encoded = allocate(2 * message.length + sizeof "\r\n.\r\n", 1);
+	size_t length = data_encode(&encoder, message, encoded);
+	struct bytes end = data_encode_end(&encoder);
+
+	memcpy(encoded + length, end.data, end.length);
+	status = send_and_read_reply(session, bytes_of(encoded, length + end.length));
+	free(encoded);
 	return status;
 }
 
@@ -312,7 +299,7 @@ static enum smtp_status request_tls(struct smtp_session *session)
 
 	/* Plain text that follows the reply to STARTTLS would later be read as if it had come over TLS
 	 * (CVE-2011-0411). */
-	if (status == SMTP_OK && session->input_length > 0)
+	if (status == SMTP_OK && session->unread.length > 0)
 		return fail(session, failure_reason(FAILURE_TEXT_AFTER_STARTTLS));
 	return status;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * SMTP client (RFC 5321) shared by all jobs: probes, canaries, alert mail and smtp-check. The ingress cannot
- * block, so it uses proto/smtp/exchange.h instead. Both parse replies with proto/wire/smtp_reply.h.
+ * block, so it uses proto/smtp/exchange.h instead. Both use proto/smtp/reply_reader.h.
  *
  * Blocking, for worker processes. A server cannot stall us: each step and the whole session have a deadline,
  * and lines and replies are bounded. TLS certificates are not verified; the caller must check `pin`.
@@ -14,9 +14,6 @@
 #include "proto/settings.h"
 #include "proto/wire/smtp_reply.h"
 #include "store/os/paths.h"
-
-/* RFC 5321 4.5.3.1.5 allows 512 bytes, but replies that quote others are longer. */
-enum { SMTP_LINE_SIZE = 2048 };
 
 /* The first digit of a reply. */
 enum smtp_status {
@@ -38,8 +35,8 @@ struct smtp_session {
 	unsigned tls_reads; /* for tls_attach() */
 	bool is_broken, has_padded;
 	int64_t deadline_ms, step_deadline_ms;
-	uint8_t input[SMTP_LINE_SIZE];
-	size_t input_length;
+	uint8_t input[2048];
+	struct bytes unread; /* the rest of `input` */
 };
 
 /*
@@ -90,7 +87,7 @@ enum smtp_status smtp_starttls_as_member(struct smtp_session *session, const str
 bool smtp_starttls_pinned(struct smtp_session *session, const char *own_name, const char *server_name,
         const struct mx_pins *pins);
 
-/* Sends DATA and `message`, whose lines all end in CRLF. Does the dot-stuffing. Returns the final status. */
+/* Sends DATA and `message`, with dot-stuffing. Returns the final status. */
 enum smtp_status smtp_send_message(struct smtp_session *session, struct bytes message);
 
 /* Sends QUIT if still connected and releases the session. Preserves `reply`. */

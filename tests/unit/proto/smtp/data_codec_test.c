@@ -38,16 +38,34 @@ static void other_line_endings_do_not_end_message(void **state)
 	assert_null(strpbrk(decode("a\r\n.\rb\r\n.\r\r\n"), "|\r"));
 }
 
+/* Encodes byte by byte, and appends the final dot. */
+static const char *encode(const char *message)
+{
+	static char out[128];
+	struct data_encoder encoder = {};
+	size_t length = 0;
+
+	for (; *message != '\0'; message++)
+		length += data_encode(&encoder, bytes_of(message, 1), (uint8_t *)out + length);
+	struct bytes end = data_encode_end(&encoder);
+
+	snprintf(out + length, sizeof out - length, "%.*s", (int)end.length, (const char *)end.data);
+	return out;
+}
+
 static void dot_stuffing_spans_chunks(void **state)
 {
-	uint8_t out[32];
-	bool is_line_start = true;
-	size_t length = data_encode(&is_line_start, text_bytes(".a.\n"), out);
-
 	(void)state;
-	length += data_encode(&is_line_start, text_bytes(".\nb"), out + length);
-	assert_true(bytes_equal(bytes_of(out, length), text_bytes("..a.\r\n..\r\nb")));
-	assert_false(is_line_start);
+	assert_string_equal(encode(".a.\n.\n"), "..a.\r\n..\r\n.\r\n");
+	assert_string_equal(encode(".a.\r\n.\r\n"), "..a.\r\n..\r\n.\r\n");
+}
+
+static void final_dot_gets_a_line_of_its_own(void **state)
+{
+	(void)state;
+	assert_string_equal(encode(""), ".\r\n");
+	assert_string_equal(encode("a"), "a\r\n.\r\n");
+	assert_string_equal(encode("a\r"), "a\r\n.\r\n");
 }
 
 static void only_whole_lines_of_the_header_are_counted(void **state)
@@ -61,4 +79,5 @@ static void only_whole_lines_of_the_header_are_counted(void **state)
 }
 
 UNIT_MAIN(T(crlf_dot_crlf_ends_message), T(other_line_endings_do_not_end_message),
-        T(dot_stuffing_spans_chunks), T(only_whole_lines_of_the_header_are_counted))
+        T(dot_stuffing_spans_chunks), T(final_dot_gets_a_line_of_its_own),
+        T(only_whole_lines_of_the_header_are_counted))
