@@ -12,6 +12,7 @@
 #pragma once
 
 #include "proto/settings.h"
+#include "proto/smtp/exchange.h"
 #include "proto/smtp/smtp_server.h"
 #include "proto/util/reason.h"
 
@@ -50,7 +51,7 @@ struct submission {
 	struct domain_name client_name;     /* from EHLO, unchecked */
 	char original_sender[MAILBOX_SIZE]; /* MAIL FROM before any rewrite to postmaster */
 
-	unsigned strikes; /* counts every line before login, and bad commands after it */
+	unsigned strikes; /* counts every line before login, then bad commands since the last MAIL */
 };
 
 /* Session configuration, borrowed for the duration of a call. */
@@ -65,13 +66,21 @@ void submission_init(struct submission *session);
 /*
  * Consumes one command or a chunk of message data, and advances `*input`. There must be no pending `request`
  * or `smtp.output`; the caller clears the output after sending it. Input pipelined after STARTTLS is
- * discarded.
+ * discarded, and after AUTH it closes the session.
  *
  * Message data is decoded into `data`, which must hold input->length + 1 bytes. Returns the number of bytes
  * decoded.
  */
 size_t submission_feed(
         struct submission *session, struct submission_rules rules, struct bytes *input, uint8_t *data);
+
+/*
+ * Returns the pending SUBMIT_RECIPIENT and the requests that will directly follow it when `input` is fed, up
+ * to DATA. DATA will only be requested if a recipient is accepted. For other requests, the group is empty.
+ * The caller frees `recipients`.
+ */
+struct command_group submission_look_ahead(
+        const struct submission *session, struct submission_rules rules, struct bytes input);
 
 /* Completes SUBMIT_START_TLS. */
 void submission_tls_ready(struct submission *session);

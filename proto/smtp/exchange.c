@@ -172,6 +172,7 @@ static enum exchange_action on_ehlo_reply(struct exchange *exchange)
 	exchange->offers_8bitmime = reply->offers_8bitmime;
 	exchange->offers_smtputf8 = reply->offers_smtputf8;
 	exchange->offers_size = reply->offers_size;
+	exchange->offers_pipelining = reply->offers_pipelining;
 	exchange->result.size_limit = reply->size_limit;
 	if (!exchange->is_tls_ready &&
 	        (exchange->plan.needs_tls || (exchange->plan.wants_tls && reply->offers_starttls)))
@@ -240,16 +241,44 @@ enum exchange_action exchange_restart(struct exchange *exchange, const struct ex
 	return send_mail(exchange);
 }
 
-enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)
+void exchange_write(struct exchange *exchange, const struct command_group *group, struct buffer *out)
 {
-	enum smtp_line kind = reply_read(&exchange->reader, &input, &exchange->reply);
+	enum exchange_step step = exchange->result.step;
+
+	if (exchange->sent_ahead > 0) {
+		exchange->sent_ahead--;
+		return;
+	}
+	buffer_append_texts(out, exchange->line);
+	if (!exchange->offers_pipelining || (step != STEP_MAIL && step != STEP_RCPT))
+		return;
+	for (unsigned i = step == STEP_MAIL ? 0 : 1; i < group->count; i++) {
+		buffer_append_texts(out, "RCPT TO:<", group->recipients[i].text, ">\r\n");
+		exchange->sent_ahead++;
+	}
+	if (group->has_data) {
+		buffer_append_texts(out, "DATA\r\n");
+		exchange->sent_ahead++;
+	}
+}
+
+enum exchange_action exchange_read(struct exchange *exchange, struct bytes *input)
+{
+	enum smtp_line kind = reply_read(&exchange->reader, input, &exchange->reply);
 	enum exchange_action action;
 
 	if (kind == SMTP_LINE_MORE)
 		return ACTION_READ;
+	if (exchange->sent_ahead == 0)
+		input->length = 0; /* also prevents plaintext injection after STARTTLS (RFC 3207 6) */
 	action = kind == SMTP_LINE_LAST ? on_reply(exchange) : finish_without_reply(exchange);
 	exchange->reply = (struct smtp_reply){.code = 0};
 	return action;
+}
+
+enum exchange_action exchange_feed(struct exchange *exchange, struct bytes input)
+{
+	return exchange_read(exchange, &input);
 }
 
 enum exchange_action exchange_tls_ready(struct exchange *exchange)

@@ -32,6 +32,10 @@ BLOCK_PORT_25 = """table inet provider {
     chain forward { type filter hook forward priority 0; oifname wan tcp dport 25 reject; }
 }
 """
+COUNT_WRITES_TO_EXITS = """table inet writes {
+    chain output { type filter hook output priority 0; tcp dport 2587 tcp flags psh counter; }
+}
+"""
 BLOCK_EXITS = """table inet outage {
     chain output { type filter hook output priority 0; tcp dport 2587 reject; }
 }
@@ -323,6 +327,19 @@ def test_a_burst_shares_connections_and_is_counted_exactly(community, luz):
 
     wait_until("the exit logs fewer connections than messages", burst_shares_a_connection, SECONDS)
     assert used_recipients(community) == used + len(sent)
+
+
+def test_postfix_pipelines_50_recipients_through_to_the_exit(community, luz):
+    """SPEC 9.11. A new connection takes about ten writes, and a probe may add as many."""
+    used = used_recipients(community)
+    recipients = [EXTERNAL_SENDER.replace("@", f"+{number}@") for number in range(50)]
+    luz.run("nft", "-f", "-", input=COUNT_WRITES_TO_EXITS)
+    luz.run("sendmail", "-f", MARTA, *recipients, input=message("fifty"))
+    wait_until("the exit has the message", lambda: used_recipients(community) == used + 50, SECONDS, 0.5)
+    counter = luz.sh("nft list table inet writes; nft delete table inet writes")
+    assert 0 < int(re.search(r"packets (\d+)", counter)[1]) < 40, counter
+    # Postfix logs this even where smtpd_forbid_unauth_pipelining is off, as it is before 3.9.
+    assert "improper command pipelining" not in community["vps"].read(RELAY_LOG)
 
 
 def with_from(name):

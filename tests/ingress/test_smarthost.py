@@ -2,6 +2,7 @@
 """The smarthost port, between a sending mail server and the scripted exits ana and rosa (SPEC 9.11)."""
 
 import base64
+import contextlib
 import json
 import resource
 import smtplib
@@ -12,7 +13,7 @@ import time
 
 import pytest
 
-from tests.ingress import rig
+from tests.ingress import pipelining_exit, rig
 from tests.support import sandbox
 
 pytestmark = pytest.mark.namespaces(seconds=35)
@@ -505,6 +506,177 @@ def test_denied_exit_gets_no_mail(home, ana):
     home.set_consent(False)
     wait_for_status("there is no exit", lambda status: not status["exits"])
     assert send()[0] == 451 and not ana.dialogues
+
+
+# --- Pipelining ---
+
+
+def pipeline(client, *lines):
+    client.send("".join(f"{line}\r\n" for line in lines))
+    return [client.getreply() for _ in lines]
+
+
+def envelope_for(users):
+    return ["MAIL FROM:<luz@luz.test>", *(f"RCPT TO:<{user}@out.test>" for user in users), "DATA"]
+
+
+def submit(client, users):
+    """Pipelines the envelope. Returns the code for each recipient, and then for the message or DATA."""
+    client.rset()
+    codes = [code for code, _ in pipeline(client, *envelope_for(users))[1:]]
+    if codes[-1] == 354:
+        client.send(MESSAGE + b".\r\n")
+        codes[-1] = client.getreply()[0]
+    return codes
+
+
+def submit_until_tried(exit, users):
+    """Returns the codes of the first transaction that picks this exit, and the number of transactions."""
+    client, before, count = log_in(), len(exit.groups), 0
+    while len(exit.groups) == before:
+        codes, count = submit(client, users), count + 1
+    return codes, count
+
+
+def release_bytewise(connection, replies):
+    for byte in replies:
+        connection.sendall(bytes([byte]))
+
+
+def release_then_hang_up(count):
+    def release(connection, replies):
+        connection.sendall(b"".join(replies.splitlines(keepends=True)[:count]) + b"25")
+        raise ConnectionAbortedError
+
+    return release
+
+
+@pytest.mark.parametrize("is_split", [False, True], ids=["whole", "split"])
+def test_a_message_takes_two_round_trips_and_each_recipient_gets_its_verdict(home, ana, is_split):
+    """SPEC 9.11"""
+    pipelining_exit.enable(ana)
+    if is_split:
+        ana.release = release_bytewise
+    refusals = {0: "501 Bad", 1: "450 Later", 20: "550-No\r\n550 such user", 49: "452 Too many"}
+    ana.replies = {f"RCPT TO:<{user}@": reply for user, reply in refusals.items()}
+    client = log_in()
+    assert client.has_extn("pipelining")
+    _, *verdicts, data = pipeline(client, *envelope_for(range(50)))
+    refused = {user: code for user, (code, _) in enumerate(verdicts) if code != 250}
+    assert (refused, data[0]) == ({0: 501, 1: 451, 20: 451, 49: 452}, 354)
+    assert all(f"<{user}@".encode() in verdicts[user][1] for user in set(range(50)) - set(refused))
+    client.send(MESSAGE + b".\r\n")
+    assert client.getreply()[0] == 250
+    assert ana.groups == [["MAIL", *50 * ["RCPT"], "DATA"], ["."]]
+    sent = [recipient for recipient, outcome in logged("recipient", "outcome") if outcome == "sent"]
+    assert sent == [f"{user}@out.test" for user in range(50) if user not in refused]
+
+
+def test_a_server_that_does_not_pipeline_still_saves_the_round_trip_for_mail(home, ana):
+    pipelining_exit.enable(ana)
+    assert not log_in().sendmail("luz@luz.test", ["a@out.test", "b@out.test"], MESSAGE)
+    assert ana.groups == [["MAIL", "RCPT"], ["RCPT"], ["DATA"], ["."]]
+
+
+def test_an_exit_without_pipelining_gets_one_command_at_a_time(home, ana):
+    pipelining_exit.enable(ana, extension="HELP").replies = {"RCPT TO:<a": "450 Later"}
+    assert submit(log_in(), "abc") == [451, 250, 250, 250]
+    assert ana.groups == [["MAIL"], *3 * [["RCPT"]], ["DATA"], ["."]]
+
+
+def test_an_exit_that_accepts_a_later_recipient_keeps_the_transaction(home, ana, rosa):
+    """Also on a cached connection, and however late the acceptance arrives."""
+    for exit in ana, rosa:
+        pipelining_exit.enable(exit).release = release_bytewise
+        exit.replies = {"RCPT TO:<a": "450 Later"}
+    client, count = log_in(), 0
+    while len(ana.dialogues + rosa.dialogues) == count:
+        assert submit(client, "ab") == [451, 250, 250]
+        count += 1
+    assert ana.groups + rosa.groups == count * [["MAIL", "RCPT", "RCPT", "DATA"], ["."]]
+
+
+@pytest.mark.parametrize(
+    "replies",
+    [{"MAIL": "554 No"}, {"RCPT": "450 Limit"}, {"RCPT": "501 Bad", "DATA": "354 Go"}, {"RCPT": "421 Bye"}],
+    ids=["sender", "limit", "354", "closing"],
+)
+def test_a_refused_envelope_goes_whole_to_the_next_exit(home, ana, rosa, replies):
+    pipelining_exit.enable(ana).replies = replies
+    codes, count = submit_until_tried(ana, "abc")
+    assert codes == 4 * [250]
+    assert (len(ana.dialogues), count_messages(ana), count_messages(rosa)) == (1, 0, count)
+
+
+def test_a_rejection_stands_only_for_the_recipients_that_every_exit_rejects(home, ana, rosa):
+    pipelining_exit.enable(ana).replies = {"RCPT TO:<a": "450 Later", "RCPT": "501 Bad"}
+    pipelining_exit.enable(rosa).replies = {"RCPT TO:<b": "450 Later", "RCPT": "501 Bad"}
+    client = log_in()
+    assert [submit(client, "abc") for _ in range(25)] == 25 * [[451, 451, 501, 451]]
+    assert len(ana.dialogues) == len(rosa.dialogues) == 25
+
+
+@pytest.mark.parametrize("count", range(5))
+def test_exit_that_dies_among_its_replies_is_replaced_only_before_it_accepts(home, ana, rosa, count):
+    """SPEC 9.11. The replies are to MAIL, a deferred recipient, two accepted ones, and DATA."""
+    pipelining_exit.enable(ana).release = release_then_hang_up(count)
+    ana.replies = {"RCPT TO:<a": "450 Later"}
+    codes, transactions = submit_until_tried(ana, "abc")
+    assert codes == {3: [451, 250, 451, 451], 4: [451, 250, 250, 451]}.get(count, 4 * [250])
+    assert count_messages(rosa) == transactions - (count >= 3) and len(ana.dialogues) == 1
+
+
+def test_exit_that_is_silent_after_the_envelope_is_passed_over_first(home, ana, rosa):
+    """SPEC 9.11. The ingress must hang up before the exit's late replies, which would take the message."""
+
+    def release_late(connection, replies):
+        connection.settimeout(12)
+        with contextlib.suppress(TimeoutError):
+            connection.recv(1)
+        connection.sendall(replies)
+
+    pipelining_exit.enable(ana).release = release_late
+    codes, count = submit_until_tried(ana, "ab")
+    assert codes == 3 * [250] and count_messages(rosa) == count
+
+
+def test_1000_pipelined_recipients_take_few_round_trips(home, ana):
+    """SPEC 9.11. The exit's limit is reached at the 900th, and ours only counts those that it accepts."""
+    pipelining_exit.enable(ana).replies = {"RCPT TO:<9": "450 Limit"}
+    users = [f"{number:03}" for number in range(1000)] + [f"x{number}" for number in range(101)]
+    assert submit(log_in(), users) == 900 * [250] + 100 * [451] + 100 * [250] + [452, 250]
+    assert envelopes(ana) == envelope_for(users[:-1])[:-1]
+    assert len(ana.groups) < 15 and len(ana.dialogues) == 1
+
+
+def test_a_recipient_that_the_ingress_defers_keeps_the_replies_in_order(home, ana):
+    pipelining_exit.enable(ana).replies = {"RCPT TO:<c": "501 Bad"}
+    assert submit(log_in(), ["a", "b\x01", "c", "d"]) == [250, 451, 501, 250, 250]
+    assert ana.groups == [["MAIL", "RCPT"], ["RCPT", "RCPT", "DATA"], ["."]]
+
+
+def test_commands_may_follow_the_final_dot(home, ana):
+    pipelining_exit.enable(ana)
+    client, text = log_in(), MESSAGE.decode() + "."
+    replies = pipeline(client, *envelope_for("a"))
+    replies += pipeline(client, text, "RSET", *envelope_for("b")[:-1], "RSET", *envelope_for("c"))
+    replies += pipeline(client, text, *envelope_for("d"))
+    replies += pipeline(client, text, "QUIT")
+    assert [code for code, _ in replies if code != 250] == [354, 354, 354, 221]
+    assert logged("recipient", "outcome") == [(f"{user}@out.test", "sent") for user in "acd"]
+    assert count_messages(ana) == 3
+
+
+def test_commands_pipelined_after_starttls_or_auth_are_not_obeyed(home, ana):
+    login = "AUTH PLAIN " + base64.b64encode(f"\0mesh\0{PASSWORD}".encode()).decode()
+    client = smtplib.SMTP("127.0.0.25", 925, "mail.luz.test", timeout=60)
+    client.send(f"STARTTLS\r\n{login}\r\n")
+    assert client.getreply()[0] == 220
+    client.sock, client.file = TLS.wrap_socket(client.sock), None
+    assert client.mail("luz@luz.test")[0] == 451
+    client.send("".join(f"{line}\r\n" for line in (login, *envelope_for("a"))))
+    assert client.getreply()[0] == 421
+    assert client.file.read() == b"" and not ana.dialogues
 
 
 # --- Limits ---

@@ -12,10 +12,14 @@
 #include "agent/ingress/upstream/transparent.h"
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
+#include "proto/outbound/exit_batch.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/* Shorter than the mail server's timeouts (RFC 5321 4.5.3.2), so that it receives our deferral reason. */
+/*
+ * Shorter than the mail server's timeouts (RFC 5321 4.5.3.2), so that it receives our deferral reason.
+ * Postfix answers a pipelined MAIL together with RCPT, so even the first must exceed EXIT_PORT_WAIT_MS.
+ */
 enum {
 	STEP_TIMEOUT_MS = 5000,        /* for each step up to MAIL, while another exit is left to try */
 	LONG_STEP_TIMEOUT_MS = 15000,  /* for the last exit, and for RCPT, where an exit may test port 25 */
@@ -39,10 +43,11 @@ struct exit_link {
 	uv_timer_t start_timer;
 	enum submission_request request;
 	struct exchange_plan plan;
+	struct exit_batch batch;
 
-	struct exit_list exits; /* in the order to try for this recipient */
+	struct exit_list exits; /* in the order to try for this batch */
 	unsigned tried;
-	struct exit_answer answer; /* best answer so far */
+	struct exit_answer answer; /* best answer so far to the batch's last entry */
 	bool has_exit;             /* an exit accepted a recipient and now owns the transaction */
 	bool is_lost;              /* no usable exit: fail the rest of the transaction with `answer` */
 
@@ -51,7 +56,9 @@ struct exit_link {
 	enum phase phase;
 	struct exchange exchange;
 	struct data_encoder encoder;
+	struct buffer commands;
 	struct bytes pending; /* unsent output; flushed before the next step */
+	struct bytes unread;  /* replies to pipelined commands, in `buffer` */
 	uint8_t buffer[2 * EXIT_CHUNK_MAX];
 };
 
@@ -69,15 +76,15 @@ static void disconnect(struct exit_link *link)
 		(void)stream_write(link->stream, &quit);
 	stream_close(link->stream);
 	link->stream = NULL;
-	link->pending.length = 0;
+	link->pending.length = link->unread.length = 0;
 }
 
-static void report(struct exit_link *link, const struct exit_answer *answer)
+static void report(struct exit_link *link)
 {
 	link->phase = PHASE_IDLE;
 	if (link->stream != NULL)
 		stream_set_timeout(link->stream, 0);
-	link->callback(link->context, answer);
+	link->callback(link->context);
 }
 
 static const struct exit *current_exit(const struct exit_link *link)
@@ -85,22 +92,27 @@ static const struct exit *current_exit(const struct exit_link *link)
 	return &link->exits.list[link->tried - 1];
 }
 
-/* Records the exchange result as the current exit's answer. Disconnects unless the session can continue. */
+/* Gives `answer` to the whole batch, replacing any earlier ones. */
+static void answer_all(struct exit_link *link, struct exit_answer answer)
+{
+	link->batch.position = 0;
+	link->answer = exit_batch_settle(&link->batch, &answer, true);
+}
+
+/* Ends the current exit's turn with the exchange result. Disconnects unless the session can continue. */
 static void record_result(struct exit_link *link)
 {
 	const struct exchange_result *result = &link->exchange.result;
-	bool is_accepted = exit_reply_code(result) == EXIT_ACCEPTED;
+	const struct exit_answer last = {.exit = *current_exit(link), .result = *result};
 
-	if (link->is_cached && !link->has_exit && !is_accepted) {
+	if (link->is_cached && !link->has_exit) {
 		/* The exit may have restarted or reloaded, so only a new connection gives its answer. */
 		disconnect(link);
 		link->tried--;
 		return;
 	}
 	exits_record_reply(&link->ingress->status.smarthost, current_exit(link)->key, result, time(NULL));
-	link->has_exit |= is_accepted;
-	if (link->has_exit || link->tried == 1 || exit_reply_takes_precedence(result, &link->answer.result))
-		link->answer = (struct exit_answer){.exit = *current_exit(link), .result = *result};
+	link->answer = exit_batch_settle(&link->batch, &last, link->has_exit || link->tried == 1);
 	if (link->has_exit && exchange_can_continue(&link->exchange))
 		return;
 	if (exit_has_taken_message(result)) {
@@ -136,6 +148,17 @@ static void restart_timeout(struct exit_link *link)
 	stream_set_timeout(link->stream, timeout_ms);
 }
 
+/* Returns the plan for the batch's current entry. */
+static const struct exchange_plan *current_plan(struct exit_link *link)
+{
+	const struct exit_batch *batch = &link->batch;
+
+	if (link->request == SUBMIT_RECIPIENT)
+		memcpy(link->plan.envelope.recipient, batch->group.recipients[batch->position].text,
+		        MAILBOX_SIZE);
+	return &link->plan;
+}
+
 /* Starts connecting to the current exit. Returns false on immediate failure. */
 static bool open_connection(struct exit_link *link)
 {
@@ -144,7 +167,7 @@ static bool open_connection(struct exit_link *link)
 	const struct address any = {.length = 0};
 	int fd;
 
-	exchange_init(&link->exchange, &link->plan);
+	exchange_init(&link->exchange, current_plan(link));
 	fd = plain_connect(own->length == address->length ? own : &any, address, RELAY_OUTBOUND_PORT);
 	if (fd < 0) {
 		record_failure(link, sockaddr_error(errno));
@@ -163,6 +186,7 @@ static bool connect_next(struct exit_link *link)
 	bool has_cached_failed = link->is_cached;
 
 	link->tried++;
+	link->batch.position = 0;
 	if (!has_cached_failed)
 		link->stream = exit_cache_take(link->ingress, current_exit(link), &link->exchange);
 	link->is_cached = link->stream != NULL;
@@ -170,10 +194,10 @@ static bool connect_next(struct exit_link *link)
 		return open_connection(link);
 	stream_set_owner(link->stream, on_stream, link);
 	stream_wait_writable(link->stream);
-	return perform_action(link, exchange_restart(&link->exchange, &link->plan));
+	return perform_action(link, exchange_restart(&link->exchange, current_plan(link)));
 }
 
-/* Tries the next exit if needed; otherwise reports the answer. */
+/* Tries the next exit if needed; otherwise reports the answers. */
 static void proceed(struct exit_link *link)
 {
 	while (!link->has_exit && link->tried < link->exits.count) {
@@ -182,7 +206,7 @@ static void proceed(struct exit_link *link)
 	}
 	/* If no exit replied, fail later recipients immediately instead of timing out again. */
 	link->is_lost |= link->answer.result.code == 0;
-	report(link, &link->answer);
+	report(link);
 }
 
 static void try_exits(struct exit_link *link)
@@ -196,8 +220,8 @@ static void try_exits(struct exit_link *link)
 	link->exits = exits_list(ingress->settings, &ingress->roster);
 	exits_shuffle(&link->exits, &ingress->status.smarthost, time(NULL), &rng);
 	link->tried = 0;
-	link->answer = (struct exit_answer){
-	        .are_all_skipped = link->exits.count == 0 && link->exits.skipped_count > 0};
+	answer_all(link, (struct exit_answer){
+	                         .are_all_skipped = link->exits.count == 0 && link->exits.skipped_count > 0});
 	proceed(link);
 }
 
@@ -209,10 +233,31 @@ static bool fail(struct exit_link *link, struct reason reason)
 
 	record_failure(link, reason);
 	if (was_writing)
-		report(link, NULL);
+		report(link);
 	else
 		proceed(link);
 	return false;
+}
+
+static void send_command(struct exit_link *link)
+{
+	link->commands.length = 0;
+	exchange_write(&link->exchange, &link->batch.group, &link->commands);
+	link->pending = buffer_bytes(&link->commands);
+	link->phase = PHASE_DIALOGUE;
+}
+
+/* Moves on to the batch's next recipient. Returns false if the current exit's turn is over. */
+static bool continue_batch(struct exit_link *link)
+{
+	struct exchange *exchange = &link->exchange;
+
+	link->has_exit |= exit_reply_code(&exchange->result) == EXIT_ACCEPTED;
+	if (!exchange_can_continue(exchange) || !exit_batch_advance(&link->batch, &exchange->result))
+		return false;
+	exchange_continue(exchange, current_plan(link));
+	send_command(link);
+	return true;
 }
 
 static bool perform_action(struct exit_link *link, enum exchange_action action)
@@ -221,8 +266,7 @@ static bool perform_action(struct exit_link *link, enum exchange_action action)
 	case ACTION_READ:
 		return true;
 	case ACTION_SEND_COMMAND:
-		link->pending = text_bytes(link->exchange.line);
-		link->phase = PHASE_DIALOGUE;
+		send_command(link);
 		break;
 	case ACTION_START_TLS:
 		stream_start_tls(link->stream, SSL_new(link->ingress->smarthost.tls));
@@ -230,10 +274,14 @@ static bool perform_action(struct exit_link *link, enum exchange_action action)
 		link->phase = PHASE_HANDSHAKE;
 		break;
 	case ACTION_SEND_MESSAGE:
+		stream_set_cork(link->stream, true); /* full segments fit more into the congestion window */
 		link->answer.result = (struct exchange_result){.step = STEP_DATA, .code = EXIT_ACCEPTED};
-		report(link, &link->answer);
+		answer_all(link, link->answer);
+		report(link);
 		return false;
 	case ACTION_DONE:
+		if (continue_batch(link))
+			break;
 		record_result(link);
 		proceed(link);
 		return false;
@@ -273,16 +321,20 @@ static bool step_transfer(struct exit_link *link)
 	int result = stream_write(link->stream, &link->pending);
 
 	if (result == 0 && link->phase == PHASE_WRITING) {
-		report(link, NULL);
+		report(link);
 		return false;
 	}
-	if (result == 0)
+	if (result == 0 && link->request == SUBMIT_END)
+		stream_set_cork(link->stream, false);
+	if (result == 0 && link->unread.length == 0)
 		result = stream_read(link->stream, link->buffer, sizeof link->buffer);
 	if (result == STREAM_AGAIN)
 		return false;
 	if (result == STREAM_FAILED)
 		return fail(link, failure_reason(FAILURE_CLOSED));
-	return perform_action(link, exchange_feed(&link->exchange, bytes_of(link->buffer, (size_t)result)));
+	if (result > 0)
+		link->unread = bytes_of(link->buffer, (size_t)result);
+	return perform_action(link, exchange_read(&link->exchange, &link->unread));
 }
 
 static bool step(struct exit_link *link)
@@ -318,7 +370,8 @@ static void on_start(uv_timer_t *timer)
 
 	if (link->is_lost) {
 		link->answer.result.code = 0; /* do not reuse another recipient's rejection */
-		report(link, &link->answer);
+		answer_all(link, link->answer);
+		report(link);
 		return;
 	}
 	if (!link->has_exit) {
@@ -343,19 +396,26 @@ struct exit_link *exit_link_open(struct ingress *ingress, exit_link_fn *callback
 	link->callback = callback;
 	link->context = context;
 	link->plan = (struct exchange_plan){.helo = EXIT_HELO_NAME, .needs_tls = true};
+	link->commands.max = SIZE_MAX;
 	uv_timer_init(&ingress->loop, &link->start_timer);
 	link->start_timer.data = link;
 	return link;
 }
 
-void exit_link_request(
-        struct exit_link *link, enum submission_request request, const struct envelope *envelope)
+void exit_link_request(struct exit_link *link, enum submission_request request,
+        const struct envelope *envelope, struct command_group group)
 {
 	INVARIANT(link->phase == PHASE_IDLE && (request == SUBMIT_RECIPIENT || link->has_exit));
+	exit_batch_reset(&link->batch, group);
 	link->request = request;
 	link->plan.envelope = *envelope;
 	link->plan.has_message = request != SUBMIT_RECIPIENT;
 	uv_timer_start(&link->start_timer, on_start, 0, 0);
+}
+
+const struct exit_answer *exit_link_take_answer(struct exit_link *link)
+{
+	return exit_batch_take(&link->batch);
 }
 
 bool exit_link_write(struct exit_link *link, struct bytes chunk)
@@ -386,5 +446,7 @@ void exit_link_close(struct exit_link *link)
 	if (link == NULL)
 		return;
 	disconnect(link);
+	exit_batch_fini(&link->batch);
+	buffer_fini(&link->commands);
 	uv_close((uv_handle_t *)&link->start_timer, on_timer_closed);
 }
