@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
  * Outbound policy: decides whether a friend may send mail to the Internet through this exit (SPEC 8.15). The
- * MTA queries it for each recipient and again at DATA. Only DATA is charged, so that address verification
- * probes are free.
+ * MTA queries it for each recipient and again at the final dot. Only the dot is charged, so that address
+ * verification probes are free, as is a pipelined envelope that the home abandons.
  *
  * The client must present a TLS key pinned in a friend's card, the sender's domain must be routed to that
  * friend, and the friend must be within its daily limit and queue quota. Nothing is accepted while outgoing

@@ -34,14 +34,14 @@ enum outbound_verdict {
 	OUTBOUND_VERDICTS
 };
 
-/* One RCPT or DATA command. The addresses are as the client gave them, without angle brackets. */
+/* One RCPT or final dot. The addresses are as the client gave them, without angle brackets. */
 struct outbound_request {
 	const uint8_t *pin; /* client certificate pin (PIN_SIZE bytes); NULL: no certificate */
 	const char *sender;
-	const char *recipient;         /* ignored at DATA */
+	const char *recipient;         /* ignored if `is_data` */
 	const char *helo_name;         /* the MTA's HELO name; "": unknown */
 	const char *earlier_recipient; /* a recipient already accepted in this transaction; "": none */
 	unsigned accepted;             /* recipients already accepted in this transaction */
-	bool is_data;                  /* the client is about to send the message */
+	bool is_data;                  /* the client has sent the message */
 	bool is_alert;                 /* the client greeted with OUTBOUND_ALERT_HELO */
 };

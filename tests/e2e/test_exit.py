@@ -298,10 +298,20 @@ def test_only_messages_count_and_parallel_sessions_stay_within_the_limit(communi
             client.mail(MARTA)
             assert [client.rcpt(f"pepe+{tag}@{LUZ}")[0] for tag in "abc"] == [250, 250, 450]
         assert first.data("Subject: parallel\n\nx\n")[0] == 250
-        assert second.docmd("DATA")[0] == 450
+        assert second.data("Subject: too late\n\nx\n")[0] == 450
     assert exit_of(community)["senders"][0]["used"] == limit
     assert re.match("450 .*daily", submit(community, EXTERNAL_SENDER, "over"))
     community.run("ana", "meshctl config set outbound_limit 50")
+
+
+def test_a_pipelined_envelope_is_not_counted_without_its_message(community):
+    """SPEC 8.15. A home abandons such an envelope if the replies are lost, and tries another exit."""
+    used = exit_of(community)["senders"][0]["used"]
+    with session(community) as client:
+        client.send(f"MAIL FROM:<{MARTA}>\r\nRCPT TO:<pepe@{LUZ}>\r\nDATA\r\n")
+        assert [client.getreply()[0] for _ in range(3)] == [250, 250, 354]
+        client.close()
+    assert exit_of(community)["senders"][0]["used"] == used
 
 
 def test_undo_exit_keeps_relay_and_counts_remaining_mail(community):
