@@ -15,6 +15,8 @@
 #include "agent/net/sockaddr.h"
 #include "agent/net/tls.h"
 #include "proto/ingress/admission.h"
+#include "proto/ingress/turns.h"
+#include "proto/relay/queue_connections.h"
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 #include "store/codec/lines.h"
@@ -27,7 +29,7 @@ enum {
 	GRACE_S = 10,     /* extra time for meshctl to stop us first */
 	BIND_TRIES = 100, /* the ingress may take a second to release the port */
 	BIND_PAUSE_US = 100 * 1000,
-	CONNECTIONS_PER_SOURCE_MAX = 64, /* a relay's queue uses seven; live sessions end at RCPT */
+	CONNECTIONS_PER_SOURCE_MAX = QUEUE_CONNECTIONS_MAX + 64, /* live sessions end at RCPT */
 	HANDSHAKES_MAX = 256,
 	IDLE_TIMEOUT_MS = 120 * 1000,
 	INPUT_SIZE = 16 * 1024, /* maximum TLS record size */
@@ -43,6 +45,7 @@ struct rescue {
 	struct roster_request roster; /* loaded only if is_at_home */
 	struct rescue_server rescue_server;
 	struct link *links;
+	struct turns upload_turns;
 };
 
 /* A connection from a relay. */
@@ -53,6 +56,7 @@ struct link {
 	struct address source;
 	uint8_t relay[KEY_SIZE];
 	struct rescue_server_session *session; /* NULL during the handshake */
+	struct turn upload_turn;
 	bool has_sent_data, is_closed;
 	struct bytes input, output; /* input not yet consumed; output not yet sent */
 	uint8_t buffer[INPUT_SIZE];
@@ -150,6 +154,35 @@ static int step_read(struct link *link)
 	return 0;
 }
 
+/* Resumes the links whose turn has come. */
+static void grant_turns(struct rescue *rescue)
+{
+	struct link *next;
+
+	while ((next = turns_grant(&rescue->upload_turns, (int64_t)uv_now(&rescue->loop))) != nullptr) {
+		stream_set_timeout(next->stream, IDLE_TIMEOUT_MS);
+		stream_wait_writable(next->stream);
+	}
+}
+
+/* Takes a turn for as long as a large message arrives, since all of them together would overflow the spool.
+ */
+static void update_turn(struct link *link)
+{
+	struct turns *turns = &link->rescue->upload_turns;
+	bool needs_turn = rescue_server_needs_turn(link->session);
+
+	if (needs_turn == (link->upload_turn.state != TURN_NONE))
+		return;
+	if (needs_turn) {
+		turns_join(turns, &link->upload_turn, link->relay, link);
+		stream_set_timeout(link->stream, 0);
+	} else {
+		turns_leave(turns, &link->upload_turn);
+	}
+	grant_turns(link->rescue);
+}
+
 /*
  * Sends the SMTP reply before passing the copied message to meshctl, which may block. If the real home came
  * back online before the reply went out, the relay would wait ten minutes for it.
@@ -167,6 +200,8 @@ static int step_session(struct link *link)
 		report_skipped(link, step.skipped);
 	if (step.copy != NULL)
 		report(&(struct rescue_report){.kind = RESCUE_COPY, .copy = *step.copy});
+	rescue_server_end_step(link->session);
+	update_turn(link);
 	return result;
 }
 
@@ -178,6 +213,8 @@ static int step(struct link *link)
 		return stream_write(link->stream, &link->output);
 	if (link->is_closed)
 		return STREAM_FAILED;
+	if (link->upload_turn.state == TURN_WAITING)
+		return STREAM_AGAIN;
 	return link->input.length == 0 ? step_read(link) : step_session(link);
 }
 
@@ -188,6 +225,8 @@ static void close_link(struct link *link)
 	while (*at != link)
 		at = &(*at)->next;
 	*at = link->next;
+	turns_leave(&link->rescue->upload_turns, &link->upload_turn);
+	grant_turns(link->rescue);
 	rescue_server_close(link->session);
 	stream_close(link->stream);
 	free(link);
@@ -342,7 +381,7 @@ static int serve(struct rescue *rescue)
 
 int rescue_main(const struct paths *paths, const char *place, const char *minutes, const char *recipient)
 {
-	static struct rescue rescue;
+	static struct rescue rescue = {.upload_turns.is_per_relay = true};
 	uid_t uid = geteuid();
 	gid_t gid = getegid();
 	uint64_t limit;

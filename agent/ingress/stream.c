@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -132,6 +133,11 @@ void stream_wait_writable(struct stream *stream)
 void stream_set_cork(struct stream *stream, bool is_corked)
 {
 	setsockopt(stream->fd, IPPROTO_TCP, TCP_CORK, &(int){is_corked}, sizeof(int));
+}
+
+bool stream_has_ended(const struct stream *stream)
+{
+	return poll(&(struct pollfd){.fd = stream->fd, .events = POLLRDHUP}, 1, 0) > 0;
 }
 
 int stream_connect_error(const struct stream *stream)

@@ -45,6 +45,9 @@ void stream_wait_writable(struct stream *stream);
 /* Sets TCP_CORK (tcp(7)): a corked stream sends only full segments, and uncorking flushes the rest. */
 void stream_set_cork(struct stream *stream, bool is_corked);
 
+/* Returns true if the peer has closed or reset the connection, even if input is still unread. */
+bool stream_has_ended(const struct stream *stream);
+
 /* Returns the errno of a completed connect, or 0 on success. */
 int stream_connect_error(const struct stream *stream);
 

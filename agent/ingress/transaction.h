@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "agent/ingress/ingress.h"
+#include "agent/ingress/upstream/upstream.h"
 
 struct transaction;
 
@@ -26,6 +26,9 @@ void transaction_add_recipient(struct transaction *transaction);
 void transaction_open_spool(struct transaction *transaction);
 void transaction_deliver(struct transaction *transaction);
 
+/* Answers REQUEST_RECIPIENT with 250. The reply to the message has its verdict; see verdict_can_wait(). */
+void transaction_postpone_recipient(struct transaction *transaction);
+
 /* Appends decoded message data. If `is_over_limit`, the message will be deferred for lack of space. */
 void transaction_write(struct transaction *transaction, struct bytes data, bool is_over_limit);
 
@@ -36,7 +39,7 @@ uint64_t transaction_spooled_bytes(const struct transaction *transaction);
 bool transaction_holds_server(const struct transaction *transaction);
 
 /*
- * Closes the mail server connection; the next request reconnects and replays the envelope. No request may be
- * pending.
+ * Closes the mail server connection; the next request reconnects and replays the envelope. No exchange may be
+ * running. `closed`, unless nullptr, is called from the event loop once the connection has ended.
  */
-void transaction_release_server(struct transaction *transaction);
+void transaction_release_server(struct transaction *transaction, upstream_closed_fn *closed, void *context);

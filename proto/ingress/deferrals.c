@@ -8,7 +8,7 @@
 #include "proto/util/sorted.h"
 
 /* A message has a separate entry for each of these. */
-enum deferral_kind : uint8_t { BY_SERVER, BY_FULL_MAILBOX, BY_FULL_QUARANTINE };
+enum deferral_kind : uint8_t { BY_SERVER, BY_FULL_MAILBOX, BY_FULL_QUARANTINE, DEFERRAL_KINDS };
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -70,6 +70,19 @@ static struct lookup touch(
 	}
 	entry->expiry_ms = attempt->now_ms + gap_ms;
 	return (struct lookup){entry, is_new};
+}
+
+bool deferrals_is_retry(const struct deferrals *deferrals, const struct attempt *attempt)
+{
+	for (enum deferral_kind kind = BY_SERVER; kind < DEFERRAL_KINDS; kind++) {
+		uint8_t id[MESSAGE_ID_SIZE];
+
+		compute_id(attempt, kind, id);
+		if (sorted_find(deferrals->entries, deferrals->count, sizeof *deferrals->entries, id,
+		            compare_ids) != nullptr)
+			return true;
+	}
+	return false;
 }
 
 bool deferrals_record(struct deferrals *deferrals, const struct attempt *attempt)

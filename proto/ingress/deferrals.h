@@ -33,6 +33,7 @@ struct deferrals {
 		bool is_dated; /* `first_ms` has been checked against the content */
 	} *entries;            /* owned; sorted by id */
 	unsigned count;
+	bool is_latest_deferred; /* the server deferred the latest queued recipient, of any message */
 };
 
 /* One attempt to deliver a queued message to one recipient. The pointers are borrowed. */
@@ -42,6 +43,9 @@ struct attempt {
 	const char *recipient;
 	int64_t now_ms;
 };
+
+/* Returns true if an earlier attempt was recorded, for any cause. */
+bool deferrals_is_retry(const struct deferrals *deferrals, const struct attempt *attempt);
 
 /* Records a deferral by the server. Returns true if those have gone on for DEFERRAL_LIMIT_MS. */
 bool deferrals_record(struct deferrals *deferrals, const struct attempt *attempt);

@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "proto/ingress/turns.h"
 #include "proto/smtp/relay_session.h"
 #include "proto/util/buffer.h"
 #include "proto/util/sorted.h"
@@ -229,14 +230,19 @@ static void feed(struct rescue_server_session *session, struct bytes *input)
 	spool(session, bytes_of(data, length));
 }
 
+void rescue_server_end_step(struct rescue_server_session *session)
+{
+	if (session->base.smtp.state != SMTP_IN_DATA)
+		clear_spool(session);
+}
+
 struct rescue_server_step rescue_server_step(
         struct rescue_server_session *session, int64_t now_ms, struct bytes *input)
 {
 	struct relay_session *base = &session->base;
 	struct rescue_server_step step = {.reply = NULL};
 
-	if (base->smtp.state != SMTP_IN_DATA)
-		clear_spool(session);
+	rescue_server_end_step(session);
 	if (base->smtp.output == NULL)
 		feed(session, input);
 	switch (base->request) {
@@ -267,6 +273,11 @@ struct rescue_server_step rescue_server_step(
 	step.is_closed = base->smtp.state == SMTP_CLOSED;
 	base->smtp.output = NULL;
 	return step;
+}
+
+bool rescue_server_needs_turn(const struct rescue_server_session *session)
+{
+	return turns_apply_to_upload(&session->base, session->spool.length);
 }
 
 struct rescue_server_session *rescue_server_open(struct rescue_server *server, const uint8_t relay[KEY_SIZE])

@@ -79,5 +79,11 @@ void rescue_server_close(struct rescue_server_session *session);
 struct rescue_server_step rescue_server_step(
         struct rescue_server_session *session, int64_t now_ms, struct bytes *input);
 
+/* Frees the message of the latest step, if it was complete, without waiting for the next step. */
+void rescue_server_end_step(struct rescue_server_session *session);
+
+/* Returns true while the session is receiving a message so large that it needs a turn (turns.h). */
+bool rescue_server_needs_turn(const struct rescue_server_session *session);
+
 /* Returns true if this queued mail was last deferred by a rescue server rather than the mail server. */
 bool rescue_server_has_deferred(const struct queue_stats *queued);

@@ -25,6 +25,18 @@ static struct verdict defer_or_quarantine(const struct envelope *envelope, enum 
 	return (struct verdict){envelope->origin.is_live ? OUTCOME_DEFERRED : OUTCOME_QUARANTINED, cause};
 }
 
+bool verdict_can_wait(const struct deferrals *deferrals, const uint8_t *relay,
+        const struct relay_session *session, struct bytes unread)
+{
+	const struct envelope *envelope = &session->smtp.envelope;
+	const struct attempt attempt = {
+	        .relay = relay, .envelope = envelope, .recipient = envelope->recipient};
+
+	return !envelope->origin.is_live && session->smtp.recipient_count == 0 &&
+	       command_skip(&unread, "DATA\r\n") && !deferrals->is_latest_deferred &&
+	       !deferrals_is_retry(deferrals, &attempt);
+}
+
 struct verdict verdict_before_recipient(const struct envelope *envelope)
 {
 	enum address_risk sender = sender_risk(envelope), recipient = recipient_risk(envelope);
@@ -102,6 +114,8 @@ struct verdict verdict_after_reply(
 	const struct attempt attempt = {facts->relay, facts->envelope, facts->envelope->recipient, now_ms};
 	bool is_live = facts->envelope->origin.is_live;
 
+	if (!is_live && !facts->has_message)
+		deferrals->is_latest_deferred = result->code / 100 != 2 && result->code / 100 != 5;
 	if (result->code / 100 == 2)
 		return (struct verdict){OUTCOME_DELIVERED, CAUSE_NONE};
 	if (result->is_mailbox_full && !is_live)

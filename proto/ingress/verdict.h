@@ -69,6 +69,15 @@ struct verdict_facts {
 const char *outcome_name(enum outcome outcome);
 const char *refusal_cause_name(enum refusal_cause cause);
 
+/*
+ * Returns true if the verdict on the session's pending recipient can wait for the reply to the message, so
+ * that the message needs no turn (turns.h) while it is in transit. That requires queued mail with only this
+ * recipient, which is known if the `unread` input continues with DATA. If a deferral is likely, as with
+ * greylisting, the server is asked first so that the content is not sent in vain.
+ */
+bool verdict_can_wait(const struct deferrals *deferrals, const uint8_t *relay,
+        const struct relay_session *session, struct bytes unread);
+
 /* Checks the current recipient before contacting the server. OUTCOME_DELIVERED means proceed. */
 struct verdict verdict_before_recipient(const struct envelope *envelope);
 

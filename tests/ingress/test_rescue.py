@@ -4,10 +4,13 @@
 tests/e2e/test_rescue.py covers real relays and starting the VPN from a backup.
 """
 
+import contextlib
 import os
 import shutil
 import signal
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -103,6 +106,27 @@ def test_message_is_copied_and_deferred(home, server, start):
         assert text in output
     assert "rosa" not in output and not server.deliveries and not home.quarantine()
     assert not any(path.stat().st_mode & 0o077 for path in (MAILDIR, *MAILDIR.rglob("*")))
+
+
+def test_copies_large_messages_from_48_connections_at_once(home, start):
+    """Together, they exceed what the rescue server keeps in memory for a relay."""
+    sandbox.run("mount", "-o", "remount,size=400m", DESK)
+    rescue = start("Maildir")
+    relays, text = [home.connect() for _ in range(48)], (b"x" * 65534 + b"\r\n") * 96
+    all_sent = threading.Barrier(len(relays))
+
+    def send(number):
+        relay = relays[number]
+        assert relay.begin(queue_id=f"A{number}").startswith("354")
+        relay.socket.sendall(f"Subject: {number}\r\n\r\n".encode() + text)
+        with contextlib.suppress(threading.BrokenBarrierError):
+            all_sent.wait(3)  # a rescue server that reads them all at once would now have them all
+        return relay.command(".")
+
+    with ThreadPoolExecutor(len(relays)) as threads:
+        assert set(threads.map(send, range(len(relays)))) == {DEFERRAL}
+    sandbox.wait_until("all are copied", lambda: len(list(MAILDIR.glob("new/*"))) == len(relays))
+    assert "48 new messages" in rescue.end(signal.SIGINT)
 
 
 def test_kept_link_does_not_bypass_rescue(home, start):

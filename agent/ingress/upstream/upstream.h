@@ -22,6 +22,8 @@ struct upstream_request {
 /* Receives the result, borrowed. A failure to connect has code 0 and STEP_GREETING. */
 typedef void upstream_done_fn(void *context, const struct exchange_result *result);
 
+typedef void upstream_closed_fn(void *context);
+
 /* Returns true if the server is on this machine or in one of its containers. */
 bool upstream_is_local(const struct settings *settings);
 
@@ -44,6 +46,9 @@ bool upstream_is_held(const struct upstream *upstream);
 
 /* Sends QUIT and frees the handle once any running exchange completes. NULL is allowed. */
 void upstream_close(struct upstream *upstream);
+
+/* Has `closed` called from the event loop after upstream_close(), once the connection has ended. */
+void upstream_notify_closed(struct upstream *upstream, upstream_closed_fn *closed, void *context);
 
 /* Returns a request that probes postmaster at `domain` from a local address. */
 struct upstream_request upstream_probe_of(const char *domain);

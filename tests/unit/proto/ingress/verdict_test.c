@@ -105,7 +105,8 @@ static void full_table_quarantines_instead_of_letting_mail_expire(void **state)
 	const struct attempt attempt = {relay, &queued, queued.recipient, 0};
 
 	(void)state;
-	deferrals = (struct deferrals){calloc(DEFERRALS_MAX, sizeof *deferrals.entries), DEFERRALS_MAX};
+	deferrals = (struct deferrals){
+	        .entries = calloc(DEFERRALS_MAX, sizeof *deferrals.entries), .count = DEFERRALS_MAX};
 	assert_true(deferrals_record_full_mailbox(&deferrals, &attempt));
 	assert_true(deferrals_end_mailbox_wait(&deferrals, &attempt, 60));
 	assert_false(deferrals_record_full_quarantine(&deferrals, &attempt));
@@ -185,7 +186,45 @@ static void a_server_is_down_only_if_neither_client_nor_probe_can_connect(void *
 	assert_int_equal(verdict_on_postmaster(&hung_up, &no_connection), POSTMASTER_UNKNOWN);
 }
 
-UNIT_MAIN(T(full_mailbox_is_final_only_for_a_live_sender),
+/* SPEC 9.4 */
+static void only_the_sole_recipient_of_queued_mail_can_wait(void **state)
+{
+	struct relay_session sole = {.smtp.envelope = queued}, second = sole,
+	                     waiting = {.smtp.envelope = live};
+	const struct bytes data = text_bytes("DATA\r\n");
+
+	(void)state;
+	forget_deferrals();
+	second.smtp.recipient_count = 1;
+	assert_true(verdict_can_wait(&deferrals, relay, &sole, data));
+	assert_false(verdict_can_wait(&deferrals, relay, &second, data));
+	assert_false(verdict_can_wait(&deferrals, relay, &waiting, data));
+	assert_false(
+	        verdict_can_wait(&deferrals, relay, &sole, text_bytes("RCPT TO:<a@luz.test>\r\nDATA\r\n")));
+	assert_false(verdict_can_wait(&deferrals, relay, &sole, text_bytes("DATA")));
+	assert_false(verdict_can_wait(&deferrals, relay, &sole, text_bytes("")));
+}
+
+static void verdict_does_not_wait_if_a_deferral_is_likely(void **state)
+{
+	struct relay_session retry = {.smtp.envelope = queued}, other = retry;
+	const struct bytes data = text_bytes("DATA\r\n");
+
+	(void)state;
+	forget_deferrals();
+	other.smtp.envelope.origin.queue_id[0] = 'B';
+	outcome_of(&live, &deferral, true, POSTMASTER_ACCEPTED);
+	assert_true(verdict_can_wait(&deferrals, relay, &other, data));
+	outcome_of(&queued, &deferral, true, POSTMASTER_ACCEPTED);
+	assert_false(verdict_can_wait(&deferrals, relay, &other, data));
+	outcome_of(&other.smtp.envelope, &unknown_user, true, POSTMASTER_ACCEPTED);
+	assert_true(verdict_can_wait(&deferrals, relay, &other, data));
+	assert_false(verdict_can_wait(&deferrals, relay, &retry, data));
+	forget_deferrals();
+}
+
+UNIT_MAIN(T(only_the_sole_recipient_of_queued_mail_can_wait),
+        T(verdict_does_not_wait_if_a_deferral_is_likely), T(full_mailbox_is_final_only_for_a_live_sender),
         T(full_table_quarantines_instead_of_letting_mail_expire), T(queued_mail_never_bounces),
         T(rejection_is_final_only_if_direct_delivery_would_fail),
         T(deferral_limit_requires_queued_mail_and_working_postmaster), T(deferral_timer_resets_after_outage),
