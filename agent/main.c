@@ -16,16 +16,19 @@
 #include "agent/policy_server.h"
 #include "agent/route_lookup.h"
 #include "agent/sts/server.h"
+#include "proto/relay/queue_connections.h"
+#include "store/codec/lines.h"
 
 static const struct option options[] = {
         {"net", required_argument, NULL, 'n'},
-        {"prefix", required_argument, NULL, 'p'},     /* for tests */
-        {"job", required_argument, NULL, 'j'},        /* for the daemon itself, and for scripts */
-        {"policy", required_argument, NULL, 'P'},     /* for the relay's Postfix */
-        {"idn-filter", no_argument, NULL, 'i'},       /* for the relay's Postfix */
-        {"sts-lookup", required_argument, NULL, 's'}, /* for the relay's Postfix */
-        {"route-lookup", no_argument, NULL, 'r'},     /* for the relay's Postfix */
-        {"guard-port", no_argument, NULL, 'g'},       /* for the unit meshd-relay-guard@ */
+        {"prefix", required_argument, NULL, 'p'},      /* for tests */
+        {"job", required_argument, NULL, 'j'},         /* for the daemon itself, and for scripts */
+        {"policy", required_argument, NULL, 'P'},      /* for the relay's Postfix */
+        {"idn-filter", no_argument, NULL, 'i'},        /* for the relay's Postfix */
+        {"sts-lookup", required_argument, NULL, 's'},  /* for the relay's Postfix */
+        {"route-lookup", no_argument, NULL, 'r'},      /* for the relay's Postfix */
+        {"guard-port", no_argument, NULL, 'g'},        /* for the unit meshd-relay-guard@ */
+        {"queue-connections", no_argument, NULL, 'q'}, /* for `meshctl relay-config` */
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -35,6 +38,18 @@ static int usage(FILE *out, int status)
 {
 	fputs("usage: meshd --net NET\nRuns the agent for network NET. Use meshctl to manage it.\n", out);
 	return status;
+}
+
+/* The arguments are the relay's memory in KiB and its number of friends. */
+static int print_queue_connections(int count, char **arguments)
+{
+	uint64_t memory_kib, friends;
+
+	if (count != 2 || !field_number(text_bytes(arguments[0]), UINT64_MAX, &memory_kib) ||
+	        !field_number(text_bytes(arguments[1]), UINT32_MAX, &friends))
+		return usage(stderr, EXIT_MISCONFIGURED);
+	printf("%u\n", queue_connections_per_home(memory_kib, (uint32_t)friends));
+	return EXIT_SUCCESS;
 }
 
 int main(int argc, char **argv)
@@ -69,6 +84,8 @@ int main(int argc, char **argv)
 			break;
 		case 'i':
 			return idn_filter_serve(stdin, stdout) ? EXIT_SUCCESS : EXIT_FAILURE;
+		case 'q':
+			return print_queue_connections(argc - optind, argv + optind);
 		case 'v':
 			puts("meshd " CORREOMESH_VERSION);
 			return EXIT_SUCCESS;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relay with the real meshd-ingress (SPEC 9): what the home's server sees, and that nothing bounces."""
 
+import threading
 from pathlib import Path
 
 import pytest
@@ -8,7 +9,7 @@ import pytest
 from tests.mta import servers
 from tests.mta.ingress import ADDRESS, DOMAIN, PORT, RELAY_PUBLIC, STATE, USER, Ingress
 from tests.mta.servers import FROM_LOCALHOST, OWN_SERVER_PORT, PUBLIC, wait_until
-from tests.support import smtp
+from tests.support import sandbox, smtp
 
 OUTSIDER = "198.51.100.10"
 FROM_OUTSIDER = {"to": PUBLIC, "source": OUTSIDER}
@@ -134,6 +135,30 @@ class TestRelayWithIngress:
         assert wait_until("it has a verdict", lambda: ingress.outcomes(recipient)) == ["quarantined"]
         relay.wait_for_empty_queue()
         assert not sender_mx.messages
+
+    def test_backlog_waits_at_the_ingress_for_seven_turns(self, relay, ingress, server, monkeypatch):
+        """SPEC 9.4. Each of the first five deliveries earns the relay another connection."""
+        verdicts, count = threading.Semaphore(0), 30
+
+        def connections():
+            return sandbox.run("ss", "-Htn", "state", "established", f"sport = :{PORT}").stdout.count("\n")
+
+        with ingress.offline(), smtp.Session(**FROM_OUTSIDER) as session:
+            session.command(f"EHLO {smtp.HELO_NAME}")
+            assert all(session.submit(USER).startswith("250") for _ in range(count))
+        wait_until("all are deferred", lambda: relay.postfix("postqueue", "-j").count('"deferred"') == count)
+        monkeypatch.setattr(server, "before_verdict", verdicts.acquire)
+        relay.driver("flush", DOMAIN)
+        try:
+            for delivered in range(5):
+                wait_until("seven are there", lambda due=delivered + 7: server.commands.count("DATA") >= due)
+                verdicts.release()
+            wait_until("more wait", lambda: connections() > 9 and server.commands.count("DATA") >= 5 + 7)
+            assert server.commands.count("DATA") == 5 + 7
+        finally:
+            verdicts.release(count)
+        relay.wait_for_empty_queue()
+        assert len(server.messages) == count
 
     @pytest.mark.usefixtures("full_quarantine")
     def test_accepted_mail_passes_a_backlog_that_waits_for_the_quarantine(self, relay, ingress, server):

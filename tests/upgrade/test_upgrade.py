@@ -21,7 +21,7 @@ import pytest
 
 from tests.support import sandbox
 from tests.support.build import SOURCE
-from tests.support.community import INGRESS, RELAY, SECONDS, UNITS
+from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, SECONDS, UNITS
 from tests.support.sandbox import wait_until
 from tests.support.world import EXTERNAL, EXTERNAL_SENDER, NET, POOL, POOL_PARENT
 from tests.upgrade import alerts, community, interface, outbound
@@ -217,6 +217,7 @@ def test_relay_keeps_its_queue_and_state(c, traffic, new_package):
     c.external.sh("postconf -X smtpd_data_restrictions && systemctl reload postfix")
     upgrade(c, "rosa", new_package)
     assert f'"address": "{EXTERNAL_SENDER}"' in c.queue("rosa")
+    assert int(c["rosa"].sh(f"postconf -c {RELAY_CONFIG} -h mesh_destination_concurrency_limit 2>&-")) > 7
     assert c.member("rosa", "luz")["domains"] == ["luz.example"]
     assert {route["domain"] for route in c.query("rosa", "route list")} == set(DOMAINS.values())
     c["rosa"].sh("ip link set wan up")

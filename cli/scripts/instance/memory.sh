@@ -47,3 +47,12 @@ delivery_limit() {
 	count=$((memory_kib / 4 / DELIVERY_KIB))
 	echo $((count < DELIVERIES_MIN ? DELIVERIES_MIN : count > DELIVERIES_MAX ? DELIVERIES_MAX : count))
 }
+
+# queue_connection_limit PID FRIENDS: prints how many connections the queue may open to each home. FRIENDS has
+# one word for each friend.
+queue_connection_limit() {
+	read_memory "$1"
+	# shellcheck disable=SC2086 # counts the words
+	set -- $2
+	PATH=$PATH:/usr/local/sbin:/usr/sbin meshd --queue-connections "$memory_kib" $#
+}
