@@ -9,6 +9,7 @@
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
 #include "store/config/vpn_config.h"
+#include "store/os/file.h"
 #include "store/os/local_addresses.h"
 #include "store/state/state_db.h"
 
@@ -111,6 +112,18 @@ static void poll_servers(struct host_monitor *monitor, struct agent *agent)
 		core_server_hint(agent->core, agent_now(), has_started);
 }
 
+/*
+ * Only Postfix may read the queue's directories, but their times are visible. Mail that stays must enter
+ * "active" or "hold". We ignore "incoming", which also changes with each live message.
+ */
+static void poll_queue(struct agent *agent)
+{
+	const char *queue = agent->paths.relay_queue;
+
+	core_set_queue_stamp(agent->core, agent_now(),
+	        file_stamp(path_join(queue, "active").text) + file_stamp(path_join(queue, "hold").text));
+}
+
 /* Passes our public addresses, and friends' addresses as seen by the managed VPN, to the core. */
 static void poll_network(struct network_view *last, struct agent *agent)
 {
@@ -163,6 +176,7 @@ void host_monitor_poll(struct host_monitor *monitor, struct agent *agent)
 	poll_listener(monitor, agent);
 	poll_public_address(agent);
 	poll_servers(monitor, agent);
+	poll_queue(agent);
 	poll_network(&monitor->network, agent);
 	poll_name_server(agent);
 	core_set_host_status(agent->core, &agent->host);

@@ -2,8 +2,8 @@
  *
  * Polls local state and reports changes to the core (proto/health/host_status.h): the configuration files,
  * the VPN address, our public addresses, friends' addresses as seen by the managed VPN, whether the MTA and
- * ingress are listening, and whether the name server has loaded our zone. It also opens the peer listener
- * once the VPN address exists, and flushes the state DB.
+ * ingress are listening, whether the relay's queue has changed, and whether the name server has loaded our
+ * zone. It also opens the peer listener once the VPN address exists, and flushes the state DB.
  */
 #pragma once
 

@@ -233,6 +233,22 @@ class TestPostfixQueue:
 
         assert (outbound("outbound: refused"), outbound("refused")) == (["luz.test"], [])
 
+    @pytest.mark.parametrize(
+        "sender, reason, senders",
+        [
+            ("a@luz.test", None, ["luz.test"]),
+            ("a@luz.test", "outbound: refused", ["luz.test"]),
+            ("MAILER-DAEMON", None, ["null-sender.invalid"]),
+            ("MAILER-DAEMON", "outbound: refused", ["null-sender.invalid"]),
+            ("a@luz.test", "the home is down", []),
+            ("a@far.test", None, []),
+        ],
+    )
+    def test_names_the_senders_of_mail_that_may_be_outbound(self, read, sender, reason, senders):
+        to = {"address": "b@sol.test"} | ({"delay_reason": reason} if reason else {})
+        message = self.MESSAGE | {"queue_name": "active", "sender": sender, "recipients": [to]}
+        assert read(json.dumps(message), "relay")["senders"] == senders
+
     def test_lists_the_newest_of_many_messages(self, read):
         times = [7 * i % 450 for i in range(450)]
         to = [{"address": "a@luz.test"}]

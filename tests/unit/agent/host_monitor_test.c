@@ -12,6 +12,7 @@
 #include "agent/net/tls.h"
 #include "agent/net/transport.h"
 #include "agent/net/xfr_server.h"
+#include "store/os/file.h"
 #include "store/os/local_addresses.h"
 #include "store/state/state_db.h"
 #include "tests/unit/support/scratch.h"
@@ -22,6 +23,7 @@ static struct settings *const config = &meshd.config.settings;
 static struct host_monitor monitor;
 static struct host_status reported;
 static struct network_view reported_network;
+static uint64_t queue_stamp;
 
 static struct machine {
 	int listen_error;
@@ -60,6 +62,11 @@ void core_route_hint(struct core *core, struct timestamp now, const struct addre
 void core_server_hint(struct core *core, struct timestamp now, bool has_begun)
 {
 	called("server %s", has_begun ? "up" : "down");
+}
+
+void core_set_queue_stamp(struct core *core, struct timestamp now, uint64_t stamp)
+{
+	queue_stamp = stamp;
 }
 
 void core_set_network(struct core *core, struct timestamp now, const struct network_view *network)
@@ -253,9 +260,30 @@ static void a_key_is_reloaded_once_it_is_readable(void **state)
 	assert_poll("reload");
 }
 
+/* Returns true if creating this directory in the relay's queue changes the stamp. */
+static bool is_noticed(const char *name)
+{
+	uint64_t before = queue_stamp;
+
+	assert_int_equal(mkdir(path_join(meshd.paths.relay_queue, name).text, 0700), 0);
+	meshd.config_stamp = config_stamp(&meshd.paths);
+	assert_poll("");
+	return queue_stamp != before;
+}
+
+static void queue_stamp_follows_queued_mail_but_not_live_mail(void **state)
+{
+	snprintf(meshd.paths.relay_queue, sizeof meshd.paths.relay_queue, "%s", meshd.paths.var);
+	assert_false(is_noticed("incoming"));
+	assert_int_equal(queue_stamp, 0);
+	assert_true(is_noticed("active"));
+	assert_true(is_noticed("hold"));
+	assert_false(is_noticed("incoming/A1"));
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 UNIT_MAIN(CASE(reloads_file_once_it_stops_changing), CASE(listener_and_sessions_track_vpn_address),
         CASE(reports_address_change_only_for_different_public_source),
         CASE(relay_and_home_watch_local_listeners), CASE(reports_public_addresses_on_change),
         CASE(reports_full_disk_and_unloaded_zone), CASE(a_failed_read_is_retried_but_a_syntax_error_is_not),
-        CASE(a_key_is_reloaded_once_it_is_readable))
+        CASE(a_key_is_reloaded_once_it_is_readable), CASE(queue_stamp_follows_queued_mail_but_not_live_mail))
