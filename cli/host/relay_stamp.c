@@ -9,11 +9,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/host/public_address.h"
 #include "store/ipc/relay_flags.h"
 #include "store/os/file.h"
+#include "store/os/local_addresses.h"
+#include "store/os/process.h"
 
 #define STAMP_FILE_PREFIX "meshd-relay-config."
 
+enum { IDLE_PERIOD_S = 6 * 3600, BUSY_PERIOD_S = 15 * 60 };
 enum { DIRECTORY_ENTRIES_MAX = 256 }; /* caps the scan, since meshd could flood the directories it owns */
 
 /* Returns the stamp of a directory and of the files directly in it. */
@@ -44,9 +48,56 @@ static uint64_t certificate_stamp(const char *files)
 	return file_stamp(first.text) + (space != NULL ? file_stamp(space + 1) : 0);
 }
 
-uint64_t relay_stamp_take(const struct paths *paths, const struct config *config, int64_t now_s)
+/* Returns true if the directory has a file, directly or up to `depth` levels below. */
+static bool has_file(const struct path *path, unsigned depth) /* NOLINT(misc-no-recursion) */
 {
-	uint64_t stamp = (uint64_t)now_s / RELAY_STAMP_PERIOD_S;
+	DIR *directory = opendir(path->text);
+	const struct dirent *entry;
+	bool is_found = false;
+
+	if (directory == nullptr)
+		return false;
+	for (unsigned i = 0;
+	        !is_found && i < DIRECTORY_ENTRIES_MAX && (entry = readdir(directory)) != nullptr; i++) {
+		const struct path child = path_join(path->text, entry->d_name);
+
+		if (entry->d_name[0] != '.')
+			is_found = entry->d_type != DT_DIR || depth == 0 || has_file(&child, depth - 1);
+	}
+	closedir(directory);
+	return is_found;
+}
+
+/* The script expires deferred outbound mail, and cleans up after held mail that was delivered anyway. */
+static int64_t period_s(const struct paths *paths)
+{
+	const struct path deferred = path_join(paths->relay_queue, "deferred");
+	const struct path held = path_join(paths->relay_queue, "hold");
+
+	return has_file(&deferred, 1) || has_file(&held, 0) ? BUSY_PERIOD_S : IDLE_PERIOD_S;
+}
+
+/*
+ * Changes when the public address comes or goes, or when the rules that we need behind NAT are flushed. While
+ * they are missing it keeps changing, since they may be flushed again right after a repair.
+ */
+static uint64_t nat_stamp(const struct address *public4, int64_t now_s)
+{
+	if (public4->length == 0 || local_is_own_host(public4))
+		return 0;
+	char *rules =
+	        process_read((const char *const[]){"nft", "list", "table", "ip", "meshd_hairpin", nullptr});
+	bool is_loaded = rules != nullptr && strstr(rules, "snat") != nullptr;
+
+	free(rules);
+	return is_loaded ? 1 : (uint64_t)now_s / BUSY_PERIOD_S;
+}
+
+uint64_t relay_stamp_take(const struct cli *cli, const struct config *config, int64_t now_s)
+{
+	const struct paths *paths = &cli->paths;
+	const struct address public4 = public_addresses_get(cli, &config->settings).address4;
+	uint64_t stamp = (uint64_t)(now_s / period_s(paths)) + nat_stamp(&public4, now_s);
 
 	stamp += config_stamp(paths) + certificate_stamp(config->certificate);
 	stamp += file_stamp(path_join(paths->etc, "acme-options").text);

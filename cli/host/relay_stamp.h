@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later
  *
- * Lets `meshctl relay-config` skip its script, which starts about thirty processes, when nothing has changed.
+ * Lets `meshctl relay-config` skip its script, which starts over 100 processes, when nothing has changed.
  *
- * The stamp is a number that changes whenever a file that the script reads or writes does. It also changes
- * every RELAY_STAMP_PERIOD_S to cover other state: firewall rules, addresses, ports and the age of queued
- * mail. The last successful run's stamp is stored in /run/meshd-relay-config.NET, which only root can write.
+ * The stamp is a number that changes with the files that the script reads or writes, the public address and
+ * the hairpin rules. It also changes every 15 minutes while mail is queued, and otherwise every six hours, to
+ * cover other state, such as the age of certificates. The last successful run's stamp is stored in
+ * /run/meshd-relay-config.NET, which only root can write.
  */
 #pragma once
 
+#include "cli/common/cli.h"
 #include "store/config/config_files.h"
 
-enum { RELAY_STAMP_PERIOD_S = 15 * 60 };
-
-/* Computes the current stamp from file metadata, without reading any file. */
-uint64_t relay_stamp_take(const struct paths *paths, const struct config *config, int64_t now_s);
+/* Computes the current stamp, without reading any file. Behind NAT, it runs nft. */
+uint64_t relay_stamp_take(const struct cli *cli, const struct config *config, int64_t now_s);
 
 /* Tests whether the last successful run began with this stamp and the relay is not waiting for a port. */
 bool relay_stamp_is_current(const struct paths *paths, uint64_t stamp);

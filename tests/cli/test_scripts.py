@@ -2,6 +2,7 @@
 """How meshctl hands its settings to the shell scripts. The scripts themselves are stubs."""
 
 import subprocess
+import time
 
 import pytest
 
@@ -146,7 +147,7 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
     def runs():
         return server.run("relay-config", "--if-changed")[1] == "ran\n"
 
-    def settles():  # crossing a quarter-hour boundary can cause one extra run
+    def settles():  # the start of a new period can cause one extra run
         return not runs() or not runs()
 
     queue, stamp = f"var/spool/meshd-relay/{NET}", server.prefix / f"run/meshd-relay-config.{NET}"
@@ -186,6 +187,42 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
         (server.prefix / queue / mark).touch()
         assert not settles()
         (server.prefix / queue / mark).unlink()
+
+
+@pytest.mark.parametrize("name", ["deferred/A/A1", "hold/A1"])
+def test_timer_changes_its_period_while_mail_is_queued(server, name):
+    """The stamp is a sum that includes the number of the current period."""
+
+    def stamp():
+        server.ok("relay-config", "--if-changed")
+        return int((server.prefix / f"run/meshd-relay-config.{NET}").read_text())
+
+    def extra_periods():
+        return int(time.time()) // (15 * 60) - int(time.time()) // (6 * 3600)
+
+    message = server.prefix / f"var/spool/meshd-relay/{NET}" / name
+    message.parent.mkdir(parents=True)
+    (server.prefix / "run").mkdir(exist_ok=True)
+    server.stub_script("instance/configure.sh", "")
+    idle = stamp()
+    message.touch()
+    assert abs(stamp() - idle - extra_periods()) <= 1
+
+
+def test_timer_notices_flushed_hairpin_rules_behind_nat(server):
+    def runs():
+        return server.run("relay-config", "--if-changed", PATH=f"{nft.parent}:/usr/bin:/bin")[1] == "ran\n"
+
+    nft = server.prefix / "bin/nft"
+    for directory in nft.parent, server.prefix / "run":
+        directory.mkdir(exist_ok=True)
+    nft.write_text("#!/bin/sh\necho 'table ip meshd_hairpin { snat }'\n")
+    nft.chmod(0o755)
+    server.ok("config", "set", "public_address", "9.9.9.9")
+    server.stub_script("instance/configure.sh", "echo ran\n")
+    assert runs() and not (runs() and runs())
+    nft.write_text("#!/bin/sh\nexit 1\n")
+    assert runs()
 
 
 def test_quote_in_a_setting_stays_inside_its_variable(server):

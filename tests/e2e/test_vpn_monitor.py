@@ -108,9 +108,8 @@ class Scenario:
             monitor.settle()
             yield monitor
 
-    def test_runs_the_script_only_every_15_minutes(self, monitor):
-        assert monitor.step(88) == 0
-        assert monitor.step() == 1
+    def test_runs_the_script_only_after_a_change(self, monitor):
+        assert monitor.step(95) == 0  # over 15 minutes
 
     def test_ignores_other_tables_and_interfaces(self, luz, monitor):
         luz.sh("nft add table inet f2b && ip link add up type veth && ip address add fd00::1/64 dev wan")
@@ -187,6 +186,11 @@ class TestWireGuard(Scenario):
     def test_runs_every_round_while_a_friend_is_disconnected(self, monitor, report_ana):
         report_ana(connected=False)
         assert monitor.step(3) == 3
+
+    def test_restores_a_lost_port_in_one_round(self, luz, monitor):
+        luz.sh(f"wg set {NET} listen-port 40000")
+        monitor.step(traffic=False)
+        assert luz.sh(self.show_port) == "655\n"
 
     def test_records_the_address_of_a_friend_who_roams(self, community, luz, monitor):
         ana = community["ana"]
