@@ -32,6 +32,7 @@ struct announce_inputs {
 	struct queue_level queue;
 	struct bytes serves;    /* KEY16s of the friends whose mail we accept */
 	struct bytes wanted;    /* KEY16s of the selected relays that we want in DNS */
+	struct bytes exits;     /* KEY16s of the exits that may hold our outbound mail */
 	struct bytes reached;   /* relays that we have reached as a publisher */
 	uint64_t peer_card_seq; /* highest seq that a peer has reported for our card */
 	bool is_ipv4_only;      /* IPv6 client addresses cannot be passed to the mail server (SPEC 10.5) */

@@ -2,16 +2,18 @@
 #include "proto/monitors/exit_drain.h"
 
 #include "proto/relay/persist.h"
+#include "proto/util/sorted.h"
 
 enum {
 	DRAIN_MAX_S = 5 * 86400 + 2 * 3600, /* an exit's queue lifetime, plus the wait for the last attempt */
-	REPORT_DELAY_S = 180, /* an exit counts a message once it is a minute old, and lists every minute */
+	REPORT_DELAY_S = 180, /* an exit lists its queue within a minute of a change, and then reports */
 };
 
 static const struct field drain_fields[] = {
         FIELD(FIELD_COPY, struct exit_drain, key, 0),
         FIELD(FIELD_ADDRESS, struct exit_drain, address, 0),
         FIELD(FIELD_UINT, struct exit_drain, retired_s, INT64_MAX),
+        FIELD(FIELD_FLAG, struct exit_drain, is_drained, 0, .is_appended = true),
 };
 static const struct schema drain_schema = {SCHEMA(struct exit_drain, drain_fields)};
 
@@ -57,6 +59,7 @@ static void note_use(struct exit_drains *drains, struct context *ctx, const stru
 	store(ctx, drain);
 }
 
+/* A later report overrules an earlier one, since a listing can miss a message that is changing queues. */
 static enum drain_state judge(
         const struct exit_drain *drain, const struct context *ctx, const struct exit_drain_inputs *inputs)
 {
@@ -66,8 +69,8 @@ static enum drain_state judge(
 	if (now_s - drain->retired_s >= DRAIN_MAX_S || settings_blocked(ctx->settings, drain->key) != nullptr)
 		return DRAIN_DONE;
 	if (report == nullptr || peers_up(inputs->peers, drain->key) == nullptr)
-		return drain->done_ms != 0 ? DRAIN_DONE : DRAIN_UNKNOWN;
-	if (report->stuck > 0 || now_s - min_ms(inputs->sent_s, drain->retired_s) < REPORT_DELAY_S)
+		return drain->is_drained ? DRAIN_DONE : DRAIN_UNKNOWN;
+	if (!report->is_drained || now_s - min_ms(inputs->sent_s, drain->retired_s) < REPORT_DELAY_S)
 		return DRAIN_QUEUED;
 	return DRAIN_DONE;
 }
@@ -94,20 +97,35 @@ bool exit_drains_run(struct exit_drains *drains, struct context *ctx, const stru
 
 		has_changed |= state != drain->state;
 		drain->state = state;
-		/*
-		 * Mail may yet turn up: a listing can miss a message, a restarted exit has listed none, and
-		 * the ingress may not have told us of the last one.
-		 */
-		if (state != DRAIN_DONE) {
-			drain->done_ms = 0;
-		} else if (drain->done_ms == 0) {
-			drain->done_ms = max_ms(ctx->now.mono_ms, 1);
-		} else if (ctx->now.mono_ms - drain->done_ms >= REPORT_DELAY_S * 1000L) {
+		if (now_s - drain->retired_s >= DRAIN_MAX_S) {
 			persist_delete(ctx, PERSIST_EXIT_DRAIN, bytes_of(drain->key, KEY_SIZE));
 			*drain = drains->list[--drains->count];
+		} else if (drain->is_drained != (state == DRAIN_DONE)) {
+			drain->is_drained = state == DRAIN_DONE;
+			store(ctx, drain);
 		}
 	}
 	return has_changed;
+}
+
+static int by_key16(const void *a, const void *b)
+{
+	return memcmp(a, b, KEY16_SIZE);
+}
+
+struct bytes exit_drains_list(const struct exit_drains *drains, uint8_t out[CARD_EXITS_MAX][KEY16_SIZE])
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < drains->count && count < CARD_EXITS_MAX; i++) {
+		if (drains->list[i].retired_s == 0)
+			memcpy(out[count++], drains->list[i].key, KEY16_SIZE);
+	}
+	for (unsigned i = 0; i < drains->count && count < CARD_EXITS_MAX; i++) {
+		if (drains->list[i].retired_s != 0 && !drains->list[i].is_drained)
+			memcpy(out[count++], drains->list[i].key, KEY16_SIZE);
+	}
+	return bytes_of(out, sorted_dedupe(out, count, KEY16_SIZE, by_key16) * (size_t)KEY16_SIZE);
 }
 
 enum drain_state exit_drains_get(const struct exit_drains *drains, const struct address *address)

@@ -283,33 +283,41 @@ static void add_relay_addresses(struct builder *builder, const char *owner, cons
 	}
 }
 
-/* Returns true if `member` can be an exit: a relay through which its friends send their outbound mail. */
-static bool is_exit(const struct builder *builder, const struct member *member)
+/* Returns true if `exit` exists, and its addresses can't have passed to someone else. */
+static bool may_pass_spf(const struct builder *builder, const struct member *exit)
 {
-	if (!has_public_address(member) || !member->card.relays || !member->card.offers_outbound)
+	if (exit == NULL || !has_public_address(exit))
 		return false;
-	return (!member->in_grace_period && !member->card.has_dynamic_address) ||
-	       is_reached(builder->view, member, FAMILY_IPV4);
+	return (!exit->in_grace_period && !exit->card.has_dynamic_address) ||
+	       is_reached(builder->view, exit, FAMILY_IPV4);
 }
 
 /*
- * Adds the SPF record that lists the exits of `member`. Only its selected relays qualify, so that a friend
- * cannot pass SPF just by declaring itself an exit.
+ * Adds the SPF record that lists the exits of `member`: those that may hold its mail, and the offers of its
+ * selected relays. A friend cannot pass SPF just by declaring itself an exit.
  */
 static void add_spf(struct builder *builder, const struct member *member)
 {
 	const struct member *exits[ZONE_EXITS_MAX];
-	struct bytes selected = member->card.selected;
+	struct bytes named = member->card.exits, selected = member->card.selected;
 	struct zone_record *record;
 	unsigned count = 0;
 
-	for (size_t offset = 0; offset < selected.length; offset += KEY16_SIZE) {
+	static_assert((int)CARD_EXITS_MAX <= (int)ZONE_EXITS_MAX);
+	for (size_t offset = 0; offset < named.length; offset += KEY16_SIZE) {
+		const struct member *exit = members_find16(builder->view->members, named.data + offset);
+
+		if (may_pass_spf(builder, exit))
+			exits[count++] = exit;
+	}
+	for (size_t offset = 0; offset < selected.length && count < ZONE_EXITS_MAX; offset += KEY16_SIZE) {
 		const struct member *friend = members_find16(builder->view->members, selected.data + offset);
 
-		if (friend == NULL || friend == member || !members_are_friends(friend, member) ||
-		        !is_exit(builder, friend))
-			continue;
-		exits[count++] = friend;
+		if (may_pass_spf(builder, friend) && friend != member &&
+		        members_are_friends(friend, member) && friend->card.relays &&
+		        friend->card.offers_outbound &&
+		        !sorted_set_contains(named, KEY16_SIZE, friend->key, KEY16_SIZE))
+			exits[count++] = friend;
 	}
 	record = add_record(builder, member_name(builder, "_spf.", member).text, ZONE_SPF);
 	for (unsigned i = 0; record != NULL && i < count; i++) {

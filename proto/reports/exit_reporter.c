@@ -58,6 +58,27 @@ static void add_stuck_mail(
 	}
 }
 
+/* Null-sender mail may be anyone's, but it needs the friend's SPF pass only if we greet with a name for it.
+ */
+static bool is_drained(const struct exit_report *report, const struct context *ctx,
+        const struct exit_inputs *inputs, const uint8_t friend[KEY_SIZE])
+{
+	const struct queue_result *listing = task_get(ctx, JOB_QUEUE, NO_SUBJECT)->value;
+
+	if (listing == nullptr || inputs->queue->is_failing || report->stuck > 0 ||
+	        routes_find_owner(inputs->routes, friend) == nullptr)
+		return false;
+	for (unsigned i = 0; i < listing->senders.count; i++) {
+		const char *domain = listing->senders.names[i];
+
+		if (strcmp(domain, NULL_SENDER_DOMAIN) == 0 && report->bounce_helo != BOUNCE_HELO_LITERAL)
+			return false;
+		if (routes_find_owned(inputs->routes, domain, friend) != nullptr)
+			return false;
+	}
+	return true;
+}
+
 struct exit_report exit_reporter_describe(
         const struct context *ctx, const struct exit_inputs *inputs, const uint8_t *friend)
 {
@@ -75,6 +96,7 @@ struct exit_report exit_reporter_describe(
 		        (uint8_t)outbound_policy_bounce_helo(inputs->routes, friend, report.helo.text);
 	add_usage(&report, ctx, inputs, friend);
 	add_stuck_mail(&report, inputs, friend);
+	report.is_drained = friend != nullptr && is_drained(&report, ctx, inputs, friend);
 	return report;
 }
 

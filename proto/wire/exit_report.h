@@ -58,6 +58,7 @@ struct exit_report {
 	uint32_t policy_oldest_s;   /* Unix time when the oldest of those arrived */
 	bool has_held_mail;         /* the operator has put some of `stuck` on hold */
 	uint32_t provoked;          /* how much of `used` went to bounces and forwards */
+	bool is_drained;            /* the last listing showed no mail that needs this friend's SPF pass */
 };
 
 /* Returns the part of a daily limit that bounces and forwards may use (SPEC 8.15). */

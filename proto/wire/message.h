@@ -97,7 +97,8 @@
 	         VALUE(UINT, exit.policy_count, UINT32_MAX, .is_appended = true),                            \
 	         VALUE(UINT, exit.policy_oldest_s, UINT32_MAX, .is_appended = true),                         \
 	         VALUE(FLAG, exit.has_held_mail, 0, .is_appended = true),                                    \
-	         VALUE(UINT, exit.provoked, UINT32_MAX, .is_appended = true)), NO_LIST)                      \
+	         VALUE(UINT, exit.provoked, UINT32_MAX, .is_appended = true),                                \
+	         VALUE(FLAG, exit.is_drained, 0, .is_appended = true)), NO_LIST)                             \
 	                                                                                                     \
 	/* From a relay: how much of the member's mail has expired in its queue (SPEC 6.2). */               \
 	X(EXPIRED, 24, expired_mail_on_message, &core->expired_mail, NO_FIELDS, &expiry_counter_schema)

@@ -48,7 +48,7 @@ def test_skips_future_values_in_every_message(ana):
         if verdict == "valid" and type(message := messages.decode(data)) is not messages.Refuse:
             values = packed_values(message)
             if type(message) is messages.ExitStatus:
-                values += 5 * [wire.pack(0)]  # the appended values 12 to 16, which pymesh does not know
+                values += 6 * [wire.pack(0)]  # the appended values 12 to 17, which pymesh does not know
             luz.send_bytes(array(wire.pack(messages.NUMBERS[type(message)]), *values, *LATER))
             assert luz.errors() == [], name
 

@@ -15,6 +15,7 @@ enum { MINUTE = 60, DAY = 86400 };
 static bool lists_exit; /* the record for luz.test has a term for eva; no other record does */
 static bool is_exit_down;
 static struct queue_stats at_exit; /* luz's mail in eva's queue */
+static const char *undeferred;     /* the sender domain of other mail in eva's queue, or NULL */
 static struct spf_sender former;   /* the former exit in the latest request that had one */
 
 static void answer(enum node_index node, struct job_result *result)
@@ -27,6 +28,8 @@ static void answer(enum node_index node, struct job_result *result)
 		result->queue.outbound = array_copy(&at_exit, 1, sizeof at_exit);
 		result->queue.outbound_count = 1;
 	}
+	if (node == EVA && result->type == JOB_QUEUE && undeferred != nullptr)
+		domain_list_add(&result->queue.senders, text_bytes(undeferred));
 	for (unsigned i = 0; i < result->mx.count; i++) {
 		if (strcmp(result->mx.answers[i].domain, "new.test") == 0)
 			result->mx.answers[i].record_count = 0;
@@ -47,6 +50,7 @@ static void use_exit(bool was_listed)
 
 	lists_exit = was_listed;
 	is_exit_down = false;
+	undeferred = nullptr;
 	at_exit = (struct queue_stats){.domain = "luz.test"};
 	former = (struct spf_sender){.is_former = false};
 	cluster.tamper = answer;
@@ -101,6 +105,15 @@ static void queue_at_exit(uint64_t count)
 	cluster_run(60);
 }
 
+/* Returns true if the publisher's copy of luz's card asks it to list eva in the pool's SPF record. */
+static bool card_names_exit(void)
+{
+	const struct card *card =
+	        core_view_member(cluster.nodes[ANA].core, cluster.nodes[LUZ].person.key).card;
+
+	return sorted_set_contains(card->exits, KEY16_SIZE, cluster.nodes[EVA].person.key, KEY16_SIZE);
+}
+
 static void assert_no_advice_to_remove(void)
 {
 	assert_null(cluster_warning(LUZ, FINDING_SPF_LISTS_FORMER_EXIT));
@@ -127,14 +140,71 @@ static void dropped_exit_stays_in_spf_until_its_queue_is_empty(void **state)
 	cluster_reboot(LUZ);
 	cluster_run(10L * MINUTE);
 	assert_no_advice_to_remove();
+	assert_true(card_names_exit());
 	queue_at_exit(0);
 	assert_advice_to_remove();
+	assert_false(card_names_exit());
 	cluster.nodes[EVA].is_offline = true; /* we already know that its queue is empty */
+	cluster_reboot(LUZ);
 	cluster_run(40L * MINUTE);
 	assert_advice_to_remove();
 }
 
-/* SPEC 9.11: an exit reports an empty queue until its first listing, and a listing can miss a message. */
+/* SPEC 9.11 */
+static void restarted_exit_has_not_drained_until_it_lists_its_queue(void **state)
+{
+	(void)state;
+	use_exit(false);
+	queue_at_exit(1);
+	stop_using_exit();
+	cluster.nodes[EVA].queue_job_fails = true;
+	cluster_reboot(EVA);
+	cluster_run(10L * MINUTE);
+	assert_no_advice_to_remove();
+	cluster.nodes[EVA].queue_job_fails = false;
+	queue_at_exit(0);
+	assert_advice_to_remove();
+}
+
+/* SPEC 9.11 */
+static void first_attempts_and_bounces_count_but_other_friends_mail_does_not(void **state)
+{
+	(void)state;
+	use_exit(false);
+	undeferred = "luz.test";
+	cluster_run(60);
+	stop_using_exit();
+	assert_no_advice_to_remove();
+	undeferred = NULL_SENDER_DOMAIN;
+	cluster_run(10L * MINUTE);
+	assert_no_advice_to_remove();
+	undeferred = "other.test";
+	cluster_run(60);
+	assert_advice_to_remove();
+}
+
+/* SPEC 9.11 */
+static void card_names_a_denied_exit_for_five_days(void **state)
+{
+	struct node *luz = &cluster.nodes[LUZ];
+
+	(void)state;
+	use_exit(false);
+	assert_true(card_names_exit());
+	for (unsigned i = 0; i < luz->settings.friend_count; i++)
+		luz->friends[i].is_allowed = strcmp(luz->friends[i].name, "eva") != 0;
+	cluster_configure(LUZ);
+	cluster_run(60);
+	cluster_reboot(LUZ);
+	cluster.now.wall_ms += 1000L * 5 * DAY;
+	cluster_run(60);
+	assert_true(card_names_exit());
+	cluster.now.wall_ms += 1000L * DAY / 4;
+	cluster_run(60);
+	assert_false(card_names_exit());
+}
+
+/* SPEC 9.11: a listing can miss a message. */
 static void one_empty_report_does_not_end_the_wait(void **state)
 {
 	(void)state;
@@ -306,6 +376,9 @@ UNIT_MAIN(CLUSTER_TEST(ninth_relay_can_become_an_exit_and_displaces_the_predicte
         STOPPED_CLUSTER_TEST(term_that_was_added_for_an_exit_goes_with_it),
         STOPPED_CLUSTER_TEST(term_that_is_older_than_the_exits_claim_stays),
         STOPPED_CLUSTER_TEST(dropped_exit_stays_in_spf_until_its_queue_is_empty),
+        STOPPED_CLUSTER_TEST(restarted_exit_has_not_drained_until_it_lists_its_queue),
+        STOPPED_CLUSTER_TEST(first_attempts_and_bounces_count_but_other_friends_mail_does_not),
+        STOPPED_CLUSTER_TEST(card_names_a_denied_exit_for_five_days),
         STOPPED_CLUSTER_TEST(one_empty_report_does_not_end_the_wait),
         STOPPED_CLUSTER_TEST(empty_report_says_nothing_about_a_message_just_sent),
         STOPPED_CLUSTER_TEST(dropped_exit_that_cannot_be_asked_may_hold_mail_for_five_days),

@@ -308,6 +308,22 @@ static void spf_names_only_the_members_own_exits(void **state)
 	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
 }
 
+/* SPEC 9.11 */
+static void spf_keeps_an_unselected_exit_that_the_card_names(void **state)
+{
+	(void)state;
+	bea.card.offers_outbound = true;
+	send_card(&bea);
+	luz.card.exits = bytes_of(bea.key, KEY16_SIZE);
+	send_card(&luz);
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf" BEA);
+	bea.card.offers_outbound = false;
+	send_card(&bea);
+	luz.selected_count = 0;
+	send_card(&luz);
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf" BEA);
+}
+
 /* Makes cas introduce fake relays that select themselves, offer outbound relaying and are up. */
 static void add_fake_relays(unsigned count)
 {
@@ -527,7 +543,7 @@ UNIT_MAIN(CASE(tlsa_covers_all_relays_and_publisher), CASE(forged_publisher_cann
         CASE(removes_wrong_host_everywhere_without_emptying_names), CASE(omits_new_address_until_probed),
         CASE(deduplicates_relays_with_same_address),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
-        CASE(spf_names_only_the_members_own_exits),
+        CASE(spf_names_only_the_members_own_exits), CASE(spf_keeps_an_unselected_exit_that_the_card_names),
         CASE(fake_relays_cannot_overflow_rrsets_or_displace_real_ones),
         CASE(discovery_name_has_the_addresses_of_working_relays),
         CASE(blocking_member_removes_its_fake_relay_immediately),
