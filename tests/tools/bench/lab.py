@@ -32,6 +32,7 @@ from tests.tools.bench import links
 MESHD = f"meshd@{NET}"
 MESSAGE_BYTES, SESSIONS = 10_000, 10
 ROUND_TRIP_MS, LINK_MBIT = 50, 100  # between a relay and a distant home
+FAR_ROUND_TRIP_MS = 200  # as between continents
 MESSAGES_PER_COMMAND = 1000  # keeps each command within its timeout
 HOMES = {"luz": 21, "ivo": 22, "paz": 23, "eva": 24}
 RELAYS = {"ana": 11, "rosa": 12, "sol": 13, "teo": 14}
@@ -178,12 +179,12 @@ class Lab(Community):
         smtp.send(recipient, body, EXTERNAL_SENDER, to=self[server].public, machine=self.external)
         return self.take_mail(home, 1) - began
 
-    def inject(self, server, home, count, sender=EXTERNAL_SENDER):
+    def inject(self, server, home, count, sender=EXTERNAL_SENDER, size_bytes=MESSAGE_BYTES):
         """Sends messages for a home to a member's MTA, one per session.
 
         Rejections are ignored unless `sender` is the default.
         """
-        options = f"-s {SESSIONS} -l {MESSAGE_BYTES} -M {self.external.host} -t marta@{home}.example".split()
+        options = f"-s {SESSIONS} -l {size_bytes} -M {self.external.host} -t marta@{home}.example".split()
         options += ["-f", sender] if sender == EXTERNAL_SENDER else ["-f", sender, "-A"]
         environment = {**os.environ, "MAIL_CONFIG": self.external.path("/etc/postfix")}
         with self.external.network():
@@ -225,9 +226,12 @@ class Lab(Community):
         assert math.isfinite(self.take_mail(home, count)), f"{self.count_mail(home)} of {count} have arrived"
 
     def count_queued(self, relay, home, queue="", config=RELAY_CONFIG):
-        """Counts a relay's messages for a home: all, or those in one of Postfix's queues."""
+        """Counts a relay's messages for a home's mailbox: all, or those in one of Postfix's queues.
+
+        Test messages, which can join the queue at any time, have another recipient.
+        """
         listing = self[relay].run("postqueue", "-c", config, "-j").splitlines()
-        return sum(f'"queue_name": "{queue}' in line and f"@{home}.example" in line for line in listing)
+        return sum(f'"queue_name": "{queue}' in line and f'"marta@{home}.' in line for line in listing)
 
     def count_sessions(self, home):
         """Counts the open connections to a home's mail server."""
@@ -256,10 +260,10 @@ class Lab(Community):
         self[home].sh(f"postconf -e '{rule}'; systemctl reload postfix")
 
     @contextlib.contextmanager
-    def distant(self, *names):
-        """Puts these machines behind a link with ROUND_TRIP_MS and LINK_MBIT, as seen from the VPN."""
+    def distant(self, *names, round_trip_ms=ROUND_TRIP_MS):
+        """Puts these machines behind a link of LINK_MBIT, as seen from the VPN."""
         script = Path(__file__).with_name("delay_line.py")
-        argv = [sys.executable, "-B", script, "near-end", "far-end", str(ROUND_TRIP_MS / 2), str(LINK_MBIT)]
+        argv = [sys.executable, "-B", script, "near-end", "far-end", str(round_trip_ms / 2), str(LINK_MBIT)]
         with subprocess.Popen(argv, stdout=subprocess.PIPE) as delay_line:
             try:
                 delay_line.stdout.readline()

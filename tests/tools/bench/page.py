@@ -32,7 +32,6 @@ _COMPARED = {
 # Maps each block that is a plain list of figures to its suites.
 _LISTS = {
     "relay": ["relay"],
-    "backlog": ["backlog"],
     "idle": ["quick_start", "idle"],
     "stress": ["mail"],
     "growth": ["growth"],

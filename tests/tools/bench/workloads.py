@@ -12,6 +12,7 @@ The homes luz, ivo and eva are behind the link. Each entry in ROWS yields figure
 import collections
 import email
 import email.utils
+import functools
 import statistics
 import time
 from pathlib import Path
@@ -23,7 +24,7 @@ from tests.support.community import INGRESS
 from tests.support.machine import Machine
 from tests.support.world import EXTERNAL_SENDER
 from tests.tools.bench import peers
-from tests.tools.bench.lab import HOMES, MESSAGE_BYTES, Lab, text_of
+from tests.tools.bench.lab import FAR_ROUND_TRIP_MS, HOMES, MESSAGE_BYTES, ROUND_TRIP_MS, Lab, text_of
 from tests.tools.bench.names import OURS, POSTFIX, REUSING
 from tests.tools.bench.report import against_best_postfix, isolated
 
@@ -135,30 +136,57 @@ def many_recipients(lab):
         yield against_best_postfix(f"A message to {count} recipients", seconds, f"{count}_recipients", None)
 
 
-def outbound(lab):
+@functools.cache
+def outbound_routes(lab):
+    """Sets up outbound mail on the first call, so that the inbound rows run without it."""
     lab.run("ana", "meshctl setup exit 100000")
     sandbox.wait_until("luz can use the exit", lambda: outbound_setup.set_up(lab, "luz"), interval=2)
-    routes = {
+    return {
         contender: Route(
             lab[home], "127.0.0.1", f"marta@{home}.example", lab.external, EXTERNAL_SENDER, False
         )
         for contender, home in SENDING_HOMES.items()
     }
-    yield against_best_postfix(
-        "Outbound: a message to one recipient", median_seconds(lab, routes), "outbound"
-    )
 
-    seconds = median_seconds(lab, routes, recipients=OUTBOUND_RECIPIENTS)
-    name = f"Outbound: a message to {OUTBOUND_RECIPIENTS} recipients"
-    yield against_best_postfix(name, seconds, "outbound_recipients", None)
+
+def compare_outbound(lab, name, key, at_most, **workload):
+    seconds = median_seconds(lab, outbound_routes(lab), **workload)
+    return against_best_postfix(f"Outbound: {name}", seconds, key, at_most)
+
+
+def outbound(lab):
+    yield compare_outbound(lab, "a message to one recipient", "outbound", 0.5)
+
+    name = f"a message to {OUTBOUND_RECIPIENTS} recipients"
+    yield compare_outbound(lab, name, "outbound_recipients", 0.7, recipients=OUTBOUND_RECIPIENTS)
 
     count = OUTBOUND_MESSAGES // 4 if lab.is_quick else OUTBOUND_MESSAGES
-    seconds = median_seconds(lab, routes, messages=count)
+    figure = compare_outbound(lab, f"{count} messages", "outbound_messages", 0.7, messages=count)
     peers.assert_only_one_reuses(lab["eva"], lab["ivo"])
-    yield against_best_postfix(f"Outbound: {count} messages", seconds, "outbound_messages")
+    yield figure
 
 
-ROWS = {"size": large_messages, "recipients": many_recipients, "outbound": outbound}
+def outbound_sizes(lab):
+    yield compare_outbound(lab, "a message of 1 kB", "outbound_small", 1, size_bytes=1000)
+    yield compare_outbound(lab, "a message of 3 MB", "outbound_large", 1, size_bytes=3_000_000)
+    yield compare_outbound(lab, "a message to 400 recipients", "outbound_list", 1, recipients=400)
+
+    workload = {"messages": 30, "size_bytes": 70_000, "recipients": 3}
+    yield compare_outbound(lab, "30 messages of 70 kB to 3 recipients", "outbound_mixed", 1, **workload)
+
+
+def outbound_far(lab):
+    name = f"a message to 5 recipients, {FAR_ROUND_TRIP_MS} ms round trip"
+    yield compare_outbound(lab, name, "outbound_far", 1, recipients=5)
+
+
+ROWS = {
+    "size": large_messages,
+    "recipients": many_recipients,
+    "outbound": outbound,
+    "outbound_size": outbound_sizes,
+    "outbound_far": outbound_far,
+}
 
 
 def build_lab(options):
@@ -184,10 +212,12 @@ def build_lab(options):
 
 def run(options):
     lab = build_lab(options)
-    with lab.distant(*SENDING_HOMES.values()):
-        # On a connection from before the move, TCP would take the added delay for congestion.
-        lab["luz"].sh(f"systemctl restart {INGRESS}")
-        lab.seconds_until_accepted("marta@luz.example", ["ana"])
-        for name, row in ROWS.items():
-            if name in options.only or not options.only:
-                yield from isolated(name, row(lab))
+    for name, row in ROWS.items():
+        if options.only and name not in options.only:
+            continue
+        round_trip_ms = FAR_ROUND_TRIP_MS if row is outbound_far else ROUND_TRIP_MS
+        with lab.distant(*SENDING_HOMES.values(), round_trip_ms=round_trip_ms):
+            # On a connection from before the move, TCP would take the added delay for congestion.
+            lab["luz"].sh(f"systemctl restart {INGRESS}")
+            lab.seconds_until_accepted("marta@luz.example", ["ana"])
+            yield from isolated(name, row(lab))
