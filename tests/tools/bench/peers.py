@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relays we compare against. Each forwards one domain to the home's mail server."""
 
+import statistics
+
 from tests.support.world import provider_hostname
 from tests.tools.bench import links
 from tests.tools.bench.lab import create_certificate, enable_tls
@@ -110,10 +112,18 @@ def start_smarthost_client(machine, smarthost):
     )
 
 
+def _reuses(machine):
+    """Returns whether each of Postfix's deliveries reused a connection, according to its log."""
+    lines = machine.read("/var/log/mail.log").splitlines()
+    return ["conn_use=" in line for line in lines if "status=sent" in line]
+
+
 def reused_share(machine):
-    """Returns the fraction of Postfix's deliveries that reused a connection, according to its log."""
-    deliveries = [line for line in machine.read("/var/log/mail.log").splitlines() if "status=sent" in line]
-    return sum("conn_use=" in line for line in deliveries) / len(deliveries)
+    return statistics.fmean(_reuses(machine))
+
+
+def has_just_reused(machine):
+    return _reuses(machine)[-1]
 
 
 def assert_only_one_reuses(reusing, stock):

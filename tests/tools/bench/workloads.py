@@ -33,6 +33,7 @@ SENDING_HOMES = {OURS: "luz", POSTFIX: "ivo", REUSING: "eva"}
 MEGABYTES, RECIPIENTS = (1, 10, 50), (10, 100)
 OUTBOUND_RECIPIENTS, OUTBOUND_MESSAGES = 50, 200
 ROUNDS = 3
+SETTLE_SECONDS = 0.5  # longer than any round trip, and shorter than the two seconds that a connection is kept
 LIMITS = "message_size_limit=104857600 virtual_mailbox_limit=0"  # as on our relay
 
 
@@ -103,12 +104,14 @@ def deliver(route, size_bytes=MESSAGE_BYTES, recipients=1, messages=1):
 def median_seconds(lab, routes, rounds=ROUNDS, recipients=1, **workload):
     """The contenders take turns. A small message goes first, so that each has its connections open.
 
-    It has the same recipients, because Postfix uses one connection for every 50.
+    It has the same recipients, because Postfix uses one connection for every 50. It reaches the mailbox before
+    the last reply has crossed the link, so its connection is not free at once.
     """
     samples = {contender: [] for contender in routes}
     for _ in range(1 if lab.is_quick else rounds):
         for contender, route in routes.items():
             deliver(route, recipients=recipients)
+            time.sleep(SETTLE_SECONDS)
             samples[contender].append(deliver(route, recipients=recipients, **workload))
     return {contender: statistics.median(seconds) for contender, seconds in samples.items()}
 
@@ -151,6 +154,8 @@ def outbound_routes(lab):
 
 def compare_outbound(lab, name, key, at_most, **workload):
     seconds = median_seconds(lab, outbound_routes(lab), **workload)
+    time.sleep(SETTLE_SECONDS)
+    assert peers.has_just_reused(lab[SENDING_HOMES[REUSING]]), "a new connection would flatter our time"
     return against_best_postfix(f"Outbound: {name}", seconds, key, at_most)
 
 
