@@ -138,7 +138,7 @@ PUBLIC = [
     Case("mistyped", MOVE, [SELF, "@ MX 5 {typo}"]),
     Case("stale-ipv6", MOVE, ["@ MX 5 {key}; {key} AAAA {parked6}", RELAY_HOST]),
     signed("subdomain", MOVE, [PROVIDER_DANE, PROVIDER_SPF, "a.b MX 10 mail; mail A {home}"], "a.b"),
-    Case("wildcard", MOVE, [WILDCARD_MX], "home"),
+    Case("wildcard", MOVE, [WILDCARD_MX], "home", stops=(1,)),
     Case("wildcard-spf", MOVE, [WILDCARD_MX, WILDCARD_SPF], "home", stops=(1,)),
     Case("wildcard-site", MOVE, [WILDCARD_SITE, WILDCARD_SPF], "a.b", stops=(1, 1, 5)),
     Case("wildcard-web", MOVE, [WILDCARD_SITE], "home", stops=(2,)),

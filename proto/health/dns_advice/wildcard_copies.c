@@ -118,7 +118,7 @@ static bool is_left_out(const struct plan *plan, const struct wildcard_record *r
 /* What the published copies amount to. */
 struct progress {
 	bool has_mx, has_working_mx, has_address; /* at the domain itself */
-	bool lacks_record, lacks_spf;             /* likewise */
+	bool lacks_spf;                           /* likewise */
 	bool has_copy_below;                      /* only our list is likely to have put it there */
 	bool lacks_mx_or_spf;                     /* at any name */
 };
@@ -138,7 +138,6 @@ static struct progress progress_of(const struct plan *plan)
 		progress.has_mx |= is_copied && is_mx;
 		progress.has_working_mx |= is_copied && is_mx && !lacks_address(plan, record);
 		progress.has_address |= is_copied && !is_mx && record->type != WILDCARD_TXT;
-		progress.lacks_record |= !is_copied;
 		progress.lacks_spf |= !is_copied && is_spf;
 		progress.has_copy_below |= (record->copies & BELOW_DOMAIN) != 0;
 		progress.lacks_mx_or_spf |= record->copies != everywhere && (is_mx || is_spf);
@@ -154,7 +153,7 @@ static enum need need_for_the_rest(const struct plan *plan)
 	bool has_first_copy = progress.has_mx || (progress.has_address && starts_with_addresses(plan));
 	bool is_bouncing = progress.has_mx && !progress.has_working_mx && !progress.has_address;
 
-	if (!has_first_copy || (!progress.lacks_record && !progress.has_copy_below))
+	if (!has_first_copy)
 		return NEED_NONE;
 	if (progress.lacks_spf || (progress.has_copy_below && progress.lacks_mx_or_spf) || is_bouncing)
 		return NEED_DUE;
