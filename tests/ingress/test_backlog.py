@@ -172,6 +172,27 @@ def test_probes_after_rejections_stay_within_the_turns(home, server, load, step)
     assert len(home.quarantine()) == CONNECTIONS and load.peak <= TURNS + 1
 
 
+def test_probe_between_two_recipients_stays_within_the_turn(home, server, load):
+    """SPEC 9.4"""
+    probes, may_answer = [], threading.Event()
+    server.replies = {
+        "RCPT TO:<nobody@": "550 5.1.1 Unknown",
+        "RCPT TO:<postmaster@": lambda: probes.append(1) or (may_answer.wait() and "250 Ok"),
+    }
+    relays = [home.connect() for _ in range(CONNECTIONS)]
+    for relay in relays:
+        pipeline(relay, "a", "nobody", "b")
+        relay.socket.sendall(TEXT + b".\r\n")
+    sandbox.wait_until("seven probes are running", lambda: len(probes) >= TURNS, interval=0.02)
+    may_answer.set()
+    assert all(codes(relay, 5) == ["250", "250", "250", "354", "250"] for relay in relays)
+    assert load.peak <= TURNS + 1 and len(home.quarantine()) == CONNECTIONS
+    assert {(seen.client, *seen.commands[1:4]) for seen in server.deliveries} == {
+        (rig.CLIENT, "MAIL FROM:<x@out.test>", "RCPT TO:<a@luz.test>", "RCPT TO:<b@luz.test>")
+    }
+    assert len(server.deliveries) == CONNECTIONS
+
+
 def test_live_mail_and_canaries_take_no_turn(home, server, load):
     fill_turns(home, load)
     waiting = submit(home.connect(), "second")
