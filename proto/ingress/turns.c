@@ -85,13 +85,16 @@ void *turns_grant(struct turns *turns, int64_t now_ms)
 	return next->owner;
 }
 
-bool turns_must_yield(const struct turns *turns, const struct turn *turn, int64_t paused_ms, int64_t now_ms)
+bool turns_must_yield(
+        const struct turns *turns, const struct turn *turn, struct pauses pauses, int64_t now_ms)
 {
 	if (turns->waiting == nullptr)
 		return false;
-	if (paused_ms >= TURN_PAUSE_MS)
+	if (turn->state != TURN_HELD)
+		return pauses.current_ms >= TURN_PAUSE_MS;
+	if (pauses.total_ms >= TURN_PAUSE_MS)
 		return true;
 	/* With a difference of one, the two relays would only trade places. */
-	return turn->state == TURN_HELD && now_ms - turn->granted_ms >= TURN_SLICE_MS &&
+	return now_ms - turn->granted_ms >= TURN_SLICE_MS &&
 	       count_held(turns, turn->relay) > count_held(turns, find_next(turns)->relay) + 1;
 }

@@ -25,7 +25,7 @@ enum {
 	 * duplicate.
 	 */
 	TURN_WAIT_MS = 230 * 1000,
-	TURN_PAUSE_MS = 3000,         /* in total, before an idle transaction yields; several round trips */
+	TURN_PAUSE_MS = 3000,         /* before an idle transaction yields; several round trips */
 	TURN_SLICE_MS = 30 * 1000,    /* before a busy transaction yields to a relay with a smaller share */
 	LARGE_MESSAGE_SIZE = 1 << 20, /* bytes received without a turn */
 };
@@ -50,6 +50,12 @@ struct turns {
 	unsigned closing_count;      /* set by the caller: ended turns whose connection is still open */
 };
 
+/* How long a transaction has waited for its relay. */
+struct pauses {
+	int64_t total_ms;
+	int64_t current_ms; /* since the latest reply */
+};
+
 /* Returns true if the session's transaction needs a turn to connect to the mail server. */
 bool turns_apply_to(const struct relay_session *session);
 
@@ -67,7 +73,8 @@ void *turns_grant(struct turns *turns, int64_t now_ms);
 
 /*
  * Returns true if a transaction must close its connection to the server, and end any turn, for the sake of
- * those that wait. Ask only between exchanges with the server. `paused_ms` is the total time for which the
- * transaction has waited for its relay. Idle live transactions yield too, since the server counts them.
+ * those that wait. Ask only between exchanges with the server. Live transactions yield too, since the server
+ * counts them, but only after one long pause: each round trip to a distant sender is a short one.
  */
-bool turns_must_yield(const struct turns *turns, const struct turn *turn, int64_t paused_ms, int64_t now_ms);
+bool turns_must_yield(
+        const struct turns *turns, const struct turn *turn, struct pauses pauses, int64_t now_ms);

@@ -262,6 +262,22 @@ def test_idle_live_transaction_gives_its_connection_to_a_backlog(home, server, l
     assert waiting.read_reply().startswith("250")
 
 
+def test_live_transaction_keeps_its_connection_through_short_pauses(home, server, build):
+    """SPEC 9.4"""
+    clock, load = rig.Clock(home, build), Load(server)
+    fill_turns(home, load)
+    waiting, live = submit(home.connect(), "second"), home.connect()
+    live.mail(client=OTHER_CLIENT, live=True)
+    for number in range(10):
+        assert live.command(f"RCPT TO:<{number}@luz.test>").startswith("250")
+        clock.jump(seconds=1)
+        catch_up(home)
+    assert live.finish().startswith("250")
+    load.verdicts.release(TURNS + 1)
+    assert waiting.read_reply().startswith("250")
+    assert sum(seen.client == OTHER_CLIENT for seen in server.dialogues) == 1
+
+
 def test_hanging_up_passes_the_turn_on(home, server, load):
     for _ in range(3):
         for relay in [begin(home.connect(), "a", "b") for _ in range(TURNS)]:

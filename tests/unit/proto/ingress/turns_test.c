@@ -32,6 +32,11 @@ static unsigned grant_all(void)
 	return count;
 }
 
+static struct pauses pause_of(int64_t length_ms)
+{
+	return (struct pauses){.total_ms = length_ms, .current_ms = length_ms};
+}
+
 /* SPEC 9.4 */
 static void grants_seven_in_order_of_arrival(void **state)
 {
@@ -109,18 +114,21 @@ static void each_relay_has_its_own_turns_for_uploads(void **state)
 static void idle_transaction_yields_only_if_mail_waits(void **state)
 {
 	const struct turn live = {};
+	const struct pauses round_trips = {.total_ms = 20000, .current_ms = 200};
 
 	(void)state;
 	start(false);
 	join(ANA, 7);
 	grant_all();
-	assert_false(turns_must_yield(&turns, &places[ANA][0], 3600000, 3600000));
-	assert_false(turns_must_yield(&turns, &live, 3600000, 3600000));
+	assert_false(turns_must_yield(&turns, &places[ANA][0], pause_of(3600000), 3600000));
+	assert_false(turns_must_yield(&turns, &live, pause_of(3600000), 3600000));
 	join(EVA, 1);
-	assert_false(turns_must_yield(&turns, &places[ANA][0], TURN_PAUSE_MS - 1, TURN_PAUSE_MS));
-	assert_true(turns_must_yield(&turns, &places[ANA][0], TURN_PAUSE_MS, TURN_PAUSE_MS));
-	assert_false(turns_must_yield(&turns, &live, TURN_PAUSE_MS - 1, 3600000));
-	assert_true(turns_must_yield(&turns, &live, TURN_PAUSE_MS, 3600000));
+	assert_false(turns_must_yield(&turns, &places[ANA][0], pause_of(TURN_PAUSE_MS - 1), TURN_PAUSE_MS));
+	assert_true(turns_must_yield(&turns, &places[ANA][0], pause_of(TURN_PAUSE_MS), TURN_PAUSE_MS));
+	assert_false(turns_must_yield(&turns, &live, pause_of(TURN_PAUSE_MS - 1), 3600000));
+	assert_true(turns_must_yield(&turns, &live, pause_of(TURN_PAUSE_MS), 3600000));
+	assert_true(turns_must_yield(&turns, &places[ANA][0], round_trips, 20000));
+	assert_false(turns_must_yield(&turns, &live, round_trips, 20000));
 }
 
 static void busy_transaction_yields_only_to_a_relay_with_a_smaller_share(void **state)
@@ -129,16 +137,16 @@ static void busy_transaction_yields_only_to_a_relay_with_a_smaller_share(void **
 	start(false);
 	join(ANA, CONNECTIONS);
 	grant_all();
-	assert_false(turns_must_yield(&turns, &places[ANA][0], 0, TURN_SLICE_MS));
+	assert_false(turns_must_yield(&turns, &places[ANA][0], pause_of(0), TURN_SLICE_MS));
 	join(EVA, CONNECTIONS);
-	assert_false(turns_must_yield(&turns, &places[ANA][0], 0, TURN_SLICE_MS - 1));
+	assert_false(turns_must_yield(&turns, &places[ANA][0], pause_of(0), TURN_SLICE_MS - 1));
 	for (unsigned i = 0; i < 3; i++) {
-		assert_true(turns_must_yield(&turns, &places[ANA][i], 0, TURN_SLICE_MS));
+		assert_true(turns_must_yield(&turns, &places[ANA][i], pause_of(0), TURN_SLICE_MS));
 		turns_leave(&turns, &places[ANA][i]);
 		grant_all();
 	}
-	assert_false(turns_must_yield(&turns, &places[ANA][3], 0, TURN_SLICE_MS));
-	assert_false(turns_must_yield(&turns, &places[EVA][0], 0, TURN_SLICE_MS));
+	assert_false(turns_must_yield(&turns, &places[ANA][3], pause_of(0), TURN_SLICE_MS));
+	assert_false(turns_must_yield(&turns, &places[EVA][0], pause_of(0), TURN_SLICE_MS));
 }
 
 static void live_mail_canaries_and_small_uploads_need_no_turn(void **state)
