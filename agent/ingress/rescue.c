@@ -175,7 +175,8 @@ static void update_turn(struct link *link)
 	if (needs_turn == (link->upload_turn.state != TURN_NONE))
 		return;
 	if (needs_turn) {
-		turns_join(turns, &link->upload_turn, link->relay, link);
+		turns_join(
+		        turns, &link->upload_turn, link->relay, link, (int64_t)uv_now(&link->rescue->loop));
 		stream_set_timeout(link->stream, 0);
 	} else {
 		turns_leave(turns, &link->upload_turn);

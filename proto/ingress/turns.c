@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/util/assert.h"
+#include "proto/util/clock.h"
 
 bool turns_apply_to(const struct relay_session *session)
 {
@@ -50,12 +51,20 @@ static void append(struct turn **list, struct turn *turn)
 	turn->next = nullptr;
 }
 
-void turns_join(struct turns *turns, struct turn *turn, const uint8_t relay[KEY_SIZE], void *owner)
+void turns_join(
+        struct turns *turns, struct turn *turn, const uint8_t relay[KEY_SIZE], void *owner, int64_t now_ms)
 {
 	INVARIANT(turn->state == TURN_NONE);
-	*turn = (struct turn){.state = TURN_WAITING, .owner = owner};
+	*turn = (struct turn){.state = TURN_WAITING, .owner = owner, .joined_ms = now_ms};
 	memcpy(turn->relay, relay, KEY_SIZE);
 	append(&turns->waiting, turn);
+}
+
+int64_t turns_wait_left_ms(const struct turn *upload)
+{
+	int64_t waited_ms = upload->state == TURN_HELD ? upload->granted_ms - upload->joined_ms : 0;
+
+	return max_ms(TURN_WAIT_MS - waited_ms, 1);
 }
 
 void turns_leave(struct turns *turns, struct turn *turn)

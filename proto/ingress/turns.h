@@ -22,7 +22,7 @@ enum {
 	/*
 	 * After this wait, mail is deferred. Postfix waits 300 s for the reply to RCPT and 600 s for the
 	 * reply to the message, of which the server may take 60 s and 360 s. A late 250 would cause a
-	 * duplicate.
+	 * duplicate. The wait for an upload counts, since the final dot may already be in a socket buffer.
 	 */
 	TURN_WAIT_MS = 230 * 1000,
 	TURN_PAUSE_MS = 3000,         /* before an idle transaction yields; several round trips */
@@ -40,7 +40,7 @@ struct turn {
 	enum turn_state state;
 	void *owner; /* opaque pointer for the caller */
 	uint8_t relay[KEY_SIZE];
-	int64_t granted_ms;
+	int64_t joined_ms, granted_ms;
 };
 
 /* Set `is_per_relay` and zero the rest. */
@@ -63,7 +63,11 @@ bool turns_apply_to(const struct relay_session *session);
 bool turns_apply_to_upload(const struct relay_session *session, uint64_t size);
 
 /* Makes `turn`, which must be in TURN_NONE, wait at the end of the line. */
-void turns_join(struct turns *turns, struct turn *turn, const uint8_t relay[KEY_SIZE], void *owner);
+void turns_join(
+        struct turns *turns, struct turn *turn, const uint8_t relay[KEY_SIZE], void *owner, int64_t now_ms);
+
+/* Returns how long a transaction with this `upload` turn may still wait for the server; at least 1 ms. */
+int64_t turns_wait_left_ms(const struct turn *upload);
 
 /* Ends the turn or the wait for it, if any. */
 void turns_leave(struct turns *turns, struct turn *turn);

@@ -367,6 +367,29 @@ def test_large_message_that_waits_cannot_keep_its_turn_from_the_uploads_ahead(ho
     assert {relay.read_reply()[:3] for relay in behind} == {"250"}
 
 
+def test_wait_for_an_upload_counts_toward_the_deadline(home, server, build):
+    """SPEC 9.4. The rest of a message fits into the sockets' buffers, so the relay's timer is running."""
+    clock, load = rig.Clock(home, build), Load(server)
+    start, rest = TEXT + (b"x" * 65534 + b"\r\n") * 16, 4096 * b"x\r\n"
+
+    def upload(text):
+        relay = begin(home.connect(), "large")
+        relay.socket.sendall(text)
+        sandbox.wait_until("it is large", lambda: min(spool_sizes(home)) > MIB, interval=0.02)
+        return relay
+
+    ahead = [upload(start) for _ in range(TURNS)]
+    read_late, unread = upload(start + rest + b".\r\n"), upload(start + rest + b".\r\n")
+    fill_turns(home, load)
+    clock.skip(minutes=3)
+    hang_up(ahead.pop(0))
+    sandbox.wait_until("one more is read", lambda: max(spool_sizes(home)) > MIB + 8000, interval=0.02)
+    clock.skip(minutes=1)
+    load.verdicts.release(CONNECTIONS)
+    assert read_late.read_reply().startswith("451 4.3.2") and unread.read_reply() == ""
+    assert ahead[0].command(".").startswith("250") and recipients(server) == TURNS * ["first"] + ["large"]
+
+
 # --- Verdicts ---
 
 

@@ -20,7 +20,7 @@ static void start(bool is_per_relay)
 static void join(uint8_t relay, unsigned count)
 {
 	for (unsigned i = 0; i < count; i++)
-		turns_join(&turns, &places[relay][i], (uint8_t[KEY_SIZE]){relay}, &places[relay][i]);
+		turns_join(&turns, &places[relay][i], (uint8_t[KEY_SIZE]){relay}, &places[relay][i], 0);
 }
 
 static unsigned grant_all(void)
@@ -88,7 +88,8 @@ static void serves_more_relays_than_turns_evenly(void **state)
 	(void)state;
 	start(false);
 	for (unsigned i = 0; i < RELAYS * CONNECTIONS; i++)
-		turns_join(&turns, &places[i % RELAYS][i / RELAYS], (uint8_t[KEY_SIZE]){i % RELAYS}, places);
+		turns_join(
+		        &turns, &places[i % RELAYS][i / RELAYS], (uint8_t[KEY_SIZE]){i % RELAYS}, places, 0);
 	assert_int_equal(grant_all(), 7);
 	for (unsigned i = 0; i < 10 * RELAYS; i++) {
 		served[turns.held->relay[0]]++;
@@ -109,6 +110,21 @@ static void each_relay_has_its_own_turns_for_uploads(void **state)
 	assert_int_equal(grant_all(), 7);
 	turns_leave(&turns, &places[EVA][0]);
 	assert_ptr_equal(turns_grant(&turns, 0), &places[EVA][7]);
+}
+
+static void wait_for_an_upload_shortens_the_wait_for_the_server(void **state)
+{
+	struct turn upload = {};
+
+	(void)state;
+	start(true);
+	turns_join(&turns, &upload, (uint8_t[KEY_SIZE]){ANA}, &upload, 1000);
+	turns_grant(&turns, 31000);
+	assert_int_equal(turns_wait_left_ms(&upload), TURN_WAIT_MS - 30000);
+	upload.granted_ms += TURN_WAIT_MS;
+	assert_int_equal(turns_wait_left_ms(&upload), 1);
+	turns_leave(&turns, &upload);
+	assert_int_equal(turns_wait_left_ms(&upload), TURN_WAIT_MS);
 }
 
 static void idle_transaction_yields_only_if_mail_waits(void **state)
@@ -164,6 +180,7 @@ static void live_mail_canaries_and_small_uploads_need_no_turn(void **state)
 
 UNIT_MAIN(T(grants_seven_in_order_of_arrival), T(connection_that_is_still_closing_counts),
         T(late_relay_overtakes_until_it_has_its_share), T(serves_more_relays_than_turns_evenly),
-        T(each_relay_has_its_own_turns_for_uploads), T(idle_transaction_yields_only_if_mail_waits),
+        T(each_relay_has_its_own_turns_for_uploads), T(wait_for_an_upload_shortens_the_wait_for_the_server),
+        T(idle_transaction_yields_only_if_mail_waits),
         T(busy_transaction_yields_only_to_a_relay_with_a_smaller_share),
         T(live_mail_canaries_and_small_uploads_need_no_turn))
