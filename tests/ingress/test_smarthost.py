@@ -4,6 +4,7 @@
 import base64
 import contextlib
 import json
+import queue
 import resource
 import smtplib
 import socket
@@ -626,18 +627,40 @@ def test_exit_that_dies_among_its_replies_is_replaced_only_before_it_accepts(hom
     assert count_messages(rosa) == transactions - (count >= 3) and len(ana.dialogues) == 1
 
 
-def test_exit_that_is_silent_after_the_envelope_is_passed_over_first(home, ana, rosa):
-    """SPEC 9.11. The ingress must hang up before the exit's late replies, which would take the message."""
+def hangs_up_within(connection, seconds):
+    connection.settimeout(seconds)
+    with contextlib.suppress(TimeoutError):
+        return connection.recv(1) == b""
+    return False
+
+
+def test_exit_that_has_just_greeted_may_take_time_over_the_recipients(home, ana, rosa):
+    """SPEC 9.11"""
 
     def release_late(connection, replies):
-        connection.settimeout(12)
-        with contextlib.suppress(TimeoutError):
-            connection.recv(1)
-        connection.sendall(replies)
+        if not hangs_up_within(connection, seconds=6):
+            connection.sendall(replies)
 
     pipelining_exit.enable(ana).release = release_late
-    codes, count = submit_until_tried(ana, "ab")
-    assert codes == 3 * [250] and count_messages(rosa) == count
+    codes, _ = submit_until_tried(ana, "ab")
+    assert codes == 3 * [250] and count_messages(ana) == 1
+
+
+def test_cached_connection_that_is_silent_after_the_envelope_gets_no_extra_time(home, ana):
+    """SPEC 9.11"""
+    hang_ups = queue.SimpleQueue()
+
+    def release_unless_reused(connection, replies):
+        if ana.dialogues[-1].messages:
+            hang_ups.put(hangs_up_within(connection, seconds=12))
+        connection.sendall(replies)
+
+    pipelining_exit.enable(ana).release = release_unless_reused
+    client, count = log_in(), 0
+    while hang_ups.empty():
+        assert submit(client, "ab") == 3 * [250]
+        count += 1
+    assert hang_ups.get() and count_messages(ana) == count
 
 
 def test_1000_pipelined_recipients_take_few_round_trips(home, ana):

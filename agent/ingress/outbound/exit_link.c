@@ -16,10 +16,7 @@
 #include "proto/util/alloc.h"
 #include "proto/util/assert.h"
 
-/*
- * Shorter than the mail server's timeouts (RFC 5321 4.5.3.2), so that it receives our deferral reason.
- * Postfix answers a pipelined MAIL together with RCPT, so even the first must exceed EXIT_PORT_WAIT_MS.
- */
+/* Shorter than the mail server's timeouts (RFC 5321 4.5.3.2), so that it receives our deferral reason. */
 enum {
 	STEP_TIMEOUT_MS = 5000,        /* for each step up to MAIL, while another exit is left to try */
 	LONG_STEP_TIMEOUT_MS = 15000,  /* for the last exit, and for RCPT, where an exit may test port 25 */
@@ -134,16 +131,29 @@ static void record_failure(struct exit_link *link, struct reason reason)
 
 /* --- Trying the exits --- */
 
+/*
+ * Returns true if a responsive exit may be checking recipients. Postfix holds back its reply to a pipelined
+ * MAIL until it has checked them all, or for 10 s. A cached connection is more likely dead, and a slow exit
+ * gets its time on the new connection that follows.
+ */
+static bool is_checking_recipients(const struct exit_link *link)
+{
+	const struct exchange *exchange = &link->exchange;
+
+	if (exchange->result.step == STEP_MAIL)
+		return exchange->offers_pipelining && !link->is_cached;
+	return exchange->result.step == STEP_RCPT;
+}
+
 static void restart_timeout(struct exit_link *link)
 {
-	enum exchange_step step = link->exchange.result.step;
 	uint64_t timeout_ms = STEP_TIMEOUT_MS;
 
 	if (link->request == SUBMIT_END)
 		timeout_ms = FINAL_DOT_TIMEOUT_MS;
 	else if (link->has_exit)
 		timeout_ms = TRANSFER_TIMEOUT_MS;
-	else if (step == STEP_RCPT || (link->tried == link->exits.count && !link->is_cached))
+	else if (is_checking_recipients(link) || (link->tried == link->exits.count && !link->is_cached))
 		timeout_ms = LONG_STEP_TIMEOUT_MS;
 	stream_set_timeout(link->stream, timeout_ms);
 }
