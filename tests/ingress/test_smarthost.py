@@ -509,6 +509,18 @@ def test_denied_exit_gets_no_mail(home, ana):
     assert send()[0] == 451 and not ana.dialogues
 
 
+def test_exit_that_is_dropped_in_mid_message_does_not_get_it(home, ana, rosa):
+    """SPEC 9.11"""
+    configure_exits(home, "ana")
+    client = log_in()
+    assert [client.mail("")[0], client.rcpt("a@out.test")[0], client.docmd("DATA")[0]] == [250, 250, 354]
+    client.send(MESSAGE)
+    home.configure("exit rosa")
+    assert client.docmd(".")[0] == 451
+    assert send(client)[0] == 250 and not ana.deliveries
+    assert logged("outcome", "relay") == [("send-deferred", "ana"), ("sent", "rosa")]
+
+
 # --- Pipelining ---
 
 

@@ -374,10 +374,27 @@ static void on_stream(void *owner, bool has_timed_out)
 
 /* --- Public interface --- */
 
+/*
+ * Withholds the final dot from an exit that was dropped or skipped during the transaction. It may have
+ * reported that it has drained, and would then send the message without an SPF pass.
+ */
+static void abandon_if_exit_is_dropped(struct exit_link *link)
+{
+	struct ingress *ingress = link->ingress;
+
+	ingress->reload(ingress);
+	const struct exit_list exits = exits_list(ingress->settings, &ingress->roster);
+
+	if (!exits_include(&exits, current_exit(link)->key))
+		record_failure(link, text_reason("no longer in use"));
+}
+
 static void on_start(uv_timer_t *timer)
 {
 	struct exit_link *link = timer->data;
 
+	if (link->request == SUBMIT_END && !link->is_lost)
+		abandon_if_exit_is_dropped(link);
 	if (link->is_lost) {
 		link->answer.result.code = 0; /* do not reuse another recipient's rejection */
 		answer_all(link, link->answer);
