@@ -47,7 +47,7 @@ def test_subject_is_decoded_and_cleaned(home, server, quarantine):
     subjects = {
         b"=?UTF-8?B?UmV1bmnD?=\r\n =?utf-8?b?s24=?= del =?iso-8859-1?Q?s=E1bado_3?=": "Reunión del sábado 3",
         b"=?utf-8?q?a=0A=1B[2J=C2=9B=E2=80=AE=FF=?=": "a??[2J???=",
-        b"=?koi8-r?q?a=C1?= =?utf-8?b?*?= =?": "a? =?utf-8?b?*?= =?",
+        b"=?koi8-r?q?a=F1?= =?utf-8?b?*?= =?": "aЯ =?utf-8?b?*?= =?",
         "ñ".encode() * 400: "ñ" * 79,
     }
     server.replies = {".": "554 5.7.1 No"}
