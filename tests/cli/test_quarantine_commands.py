@@ -301,8 +301,8 @@ def test_released_copies_count_only_where_they_would_be_deleted(server, quaranti
     assert "copies of 2 released messages" in screen and "and its volume" not in screen
     assert "2 released messages are selected" in server.run("quarantine", "delete", "--all")[1]
     assert (quarantine / "released" / WHOLE["id"]).exists()
-    (delete,) = re.findall(r"meshctl (quarantine .*)", screen)
-    server.ok(*delete.split(), "--yes")
+    assert "quarantine delete" not in screen  # by ID too, it would delete copies that were never released
+    server.ok("quarantine", "delete", "--all", "--yes")
     assert "and its volume" in server.ok("leave", MESHD_IN_IMAGE="yes")
     (quarantine / "released-envelopes").rmdir()
     (quarantine / "released-envelopes").touch()  # so that it cannot be listed
