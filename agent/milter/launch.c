@@ -33,9 +33,23 @@ static int open_listener(const struct paths *paths)
 	return fd;
 }
 
-static void drop_privileges(const struct passwd *user)
+struct account {
+	uid_t user;
+	gid_t group;
+};
+
+static struct account find_account(const char *name)
 {
-	if (setgroups(0, NULL) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0 ||
+	const struct passwd *entry = getpwnam(name);
+
+	if (entry == nullptr)
+		errx(EXIT_FAILURE, "the user %s does not exist. See meshd(8)", name);
+	return (struct account){entry->pw_uid, entry->pw_gid};
+}
+
+static void drop_privileges(struct account account)
+{
+	if (setgroups(0, NULL) != 0 || setgid(account.group) != 0 || setuid(account.user) != 0 ||
 	        prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0)
 		err(EXIT_FAILURE, "cannot drop privileges");
 }
@@ -53,10 +67,14 @@ static void drop_privileges(const struct passwd *user)
 	exit(EXIT_SUCCESS);
 }
 
-/* Redirects standard output, which is the relay's log, through a child. It runs until the last writer ends.
+/*
+ * Redirects standard output, which is the relay's log, through a child that runs until the last writer ends.
+ * Stopping that child would block every process that logs, so it runs as the user who can already do that by
+ * stopping postlogd(8).
  */
-static void start_log_filter(const struct passwd *user)
+static void start_log_filter(void)
 {
+	const struct account postfix = find_account("postfix");
 	int ends[2];
 	pid_t child = pipe(ends) == 0 ? fork() : -1;
 
@@ -65,7 +83,7 @@ static void start_log_filter(const struct passwd *user)
 	if (child == 0) {
 		close(ends[1]);
 		prctl(PR_SET_NAME, "meshd-relay-log");
-		drop_privileges(user);
+		drop_privileges(postfix);
 		filter_log(fdopen(ends[0], "r"));
 	}
 	dup2(ends[1], STDOUT_FILENO);
@@ -75,11 +93,9 @@ static void start_log_filter(const struct passwd *user)
 
 int launch_with_master(const struct paths *paths, char *const *master)
 {
-	const struct passwd *user = getpwnam("meshd-milter");
+	const struct account milter = find_account("meshd-milter");
 
-	if (user == NULL)
-		errx(EXIT_FAILURE, "the user meshd-milter does not exist. See meshd(8)");
-	start_log_filter(user);
+	start_log_filter();
 	int listener = open_listener(paths);
 	pid_t parent = getpid(), child = fork();
 
@@ -89,7 +105,7 @@ int launch_with_master(const struct paths *paths, char *const *master)
 		execv(master[0], master);
 		err(EXIT_FAILURE, "%s", master[0]);
 	}
-	drop_privileges(user);
+	drop_privileges(milter);
 
 	/* Must come after setuid(), which clears the parent-death signal. */
 	if (prctl(PR_SET_PDEATHSIG, (long)SIGTERM) != 0 || getppid() != parent)

@@ -13,6 +13,7 @@
 /*
  * Opens the milter's socket and forks. The parent executes the command `master`. The child switches to the
  * user meshd-milter and returns the listening socket. Both log through a second child, meshd-relay-log
- * (proto/milter/log_filter.h). Needs root, and exits on any failure.
+ * (proto/milter/log_filter.h). Its pipe also lets postlogd(8) open /dev/stdout, which fails for the journal's
+ * socket. Needs root, and exits on any failure.
  */
 int launch_with_master(const struct paths *paths, char *const *master);
