@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
 DEVICE, DISK = f"{SCRATCH}/device", f"{SCRATCH}/disk"
 RECIPIENT = "marta@luz.example"
+LOG = "journalctl --namespace=meshd-relay -o cat"
 GUIDE = sandbox.read(SOURCE / "doc/how-to/monitoring.md")
 
 
@@ -111,6 +112,31 @@ def test_a_setting_keeps_the_log_on_disk(community):
     assert ana.sh(f"systemctl show -p MainPID {RELAY}") == pid
 
 
+def test_an_upgrade_applies_the_journals_settings_and_keeps_the_log(community):
+    ana, old = community["ana"], "/run/systemd/journald@meshd-relay.conf.d/old.conf"
+    ana.sh(f"mkdir -p {os.path.dirname(old)}; printf '[Journal]\\nRateLimitBurst=1\\n' >{old}")
+    (earlier,) = send(community, 1)
+    ana.sh(f"systemctl restart systemd-journald@meshd-relay; rm {old}")
+    ana.sh("rm -f /usr/sbin/policy-rc.d")  # a container image forbids restarts
+    ana.run("sh", "-s", "configure", input=sandbox.read(SOURCE / "debian/meshd.postinst"))
+    wait_until("luz answers through ana", lambda: answers_live(community))
+    senders = send(community, 10)
+    log = ana.sh(LOG)
+    assert [sender for sender in (earlier, *senders) if sender not in log] == []
+
+
+def test_repeated_headers_do_not_hide_the_next_message(community):
+    ana = community["ana"]
+    headers = "".join(f"Message-ID: <{number}@repeated.example>\r\n" for number in range(60_000))
+    envelope = f"EHLO {community.external.host}", f"MAIL FROM:<{smtp.SENDER}>", f"RCPT TO:<{RECIPIENT}>"
+    replies = smtp.converse(*envelope, "DATA", f"{headers}\r\n.", to=ana.public, machine=community.external)
+    assert replies[-1].startswith("250")
+    (sender,) = send(community, 1)
+    community.wait_for_output("ana", f"meshctl trace {sender}", "> 250 2.0.0 Ok: queued as ")
+    log = ana.sh(LOG)
+    assert 0 < log.count("@repeated.example>") < 10 and "Suppressed" not in log
+
+
 def summary(ana):
     """Runs the monitoring guide's pflogsumm command. Returns the totals for `names`."""
     (command,) = re.findall(r"^    journalctl (?:.*\|\n)+.*pflogsumm.*", GUIDE, re.M)
@@ -121,12 +147,11 @@ def summary(ana):
 
 def test_pflogsumm_counts_each_live_and_queued_delivery(community):
     ana, luz = community["ana"], community["luz"]
-    log = "journalctl --namespace=meshd-relay -o cat"
     delivered, _, rejected = summary(ana)
     ana.sh("meshctl check", check=False)  # the relay rejects our probe
     canary, vpn_address = "mesh-canary+queue@luz.example", community.member("luz", "ana")["vpn_address"]
     smtp.send(canary, sender="", to=vpn_address, machine=luz)
-    community.wait_for_output("ana", f"{log} | grep '/smtp.* to=<{canary}>'", "status=sent")
+    community.wait_for_output("ana", f"{LOG} | grep '/smtp.* to=<{canary}>'", "status=sent")
 
     envelope = "MAIL FROM:<live@outside.example>", f"RCPT TO:<{RECIPIENT}>", "RCPT TO:<pepe@luz.example>"
     commands = f"EHLO {community.external.host}", *envelope, "DATA", "Subject: live\r\n\r\n."
@@ -135,7 +160,7 @@ def test_pflogsumm_counts_each_live_and_queued_delivery(community):
     luz.sh(f"systemctl stop {INGRESS}")
     smtp.send(RECIPIENT, to=ana.public, machine=community.external)
     luz.sh(f"systemctl start {INGRESS}")
-    flush = f"postqueue -c {RELAY_CONFIG} -f; {log} | grep '/smtp.* to=<{RECIPIENT}>'"
+    flush = f"postqueue -c {RELAY_CONFIG} -f; {LOG} | grep '/smtp.* to=<{RECIPIENT}>'"
     community.wait_for_output("ana", flush, "status=sent")
     assert summary(ana) == [delivered + 3, 0, rejected]
 
