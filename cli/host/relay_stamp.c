@@ -18,6 +18,7 @@
 #define STAMP_FILE_PREFIX "meshd-relay-config."
 
 enum { IDLE_PERIOD_S = 6 * 3600, BUSY_PERIOD_S = 15 * 60 };
+enum { MEMORY_STEP_KIB = 16 * 1024 }; /* ignores small changes by a balloon driver */
 enum { DIRECTORY_ENTRIES_MAX = 256 }; /* caps the scan, since meshd could flood the directories it owns */
 
 /* Returns the stamp of a directory and of the files directly in it. */
@@ -68,18 +69,31 @@ static bool has_file(const struct path *path, unsigned depth) /* NOLINT(misc-no-
 	return is_found;
 }
 
-/* The script expires deferred outbound mail, and cleans up after held mail that was delivered anyway. */
+static struct path run_file(const struct paths *paths, const char *suffix)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof path.text, "%s/run/" STAMP_FILE_PREFIX "%s%s", paths->prefix, paths->net,
+	        suffix);
+	return path;
+}
+
+/*
+ * The script retries failed steps, expires deferred outbound mail, and cleans up after held mail that was
+ * delivered anyway.
+ */
 static int64_t period_s(const struct paths *paths)
 {
 	const struct path deferred = path_join(paths->relay_queue, "deferred");
 	const struct path held = path_join(paths->relay_queue, "hold");
+	bool has_failed = access(run_file(paths, ".failed").text, F_OK) == 0;
 
-	return has_file(&deferred, 1) || has_file(&held, 0) ? BUSY_PERIOD_S : IDLE_PERIOD_S;
+	return has_failed || has_file(&deferred, 1) || has_file(&held, 0) ? BUSY_PERIOD_S : IDLE_PERIOD_S;
 }
 
 /*
- * Changes when the public address comes or goes, or when the rules that we need behind NAT are flushed. While
- * they are missing it keeps changing, since they may be flushed again right after a repair.
+ * Changes when the public address comes or goes, or when the rules that we need behind NAT are flushed or
+ * name another address. It then keeps changing, since they may be replaced again right after a repair.
  */
 static uint64_t nat_stamp(const struct address *public4, int64_t now_s)
 {
@@ -87,10 +101,58 @@ static uint64_t nat_stamp(const struct address *public4, int64_t now_s)
 		return 0;
 	char *rules =
 	        process_read((const char *const[]){"nft", "list", "table", "ip", "meshd_hairpin", nullptr});
-	bool is_loaded = rules != nullptr && strstr(rules, "snat") != nullptr;
+	char word[sizeof address_text(public4).text + 2];
+
+	snprintf(word, sizeof word, " %s ", address_text(public4).text);
+	bool is_loaded =
+	        rules != nullptr && strstr(rules, word) != nullptr && strstr(rules, "snat") != nullptr;
 
 	free(rules);
 	return is_loaded ? 1 : (uint64_t)now_s / BUSY_PERIOD_S;
+}
+
+/* Returns the first number in a file, or 0. */
+static uint64_t read_number(const char *directory, const char *name)
+{
+	char *text = file_read(path_join(directory, name).text);
+	uint64_t number = text != nullptr ? strtoull(text + strcspn(text, "0123456789"), nullptr, 10) : 0;
+
+	free(text);
+	return number;
+}
+
+/* Sums the limits in the file `name` of a cgroup and its ancestors. Overwrites `cgroup`. */
+static uint64_t cgroup_stamp(struct path root, char *cgroup, const char *name)
+{
+	uint64_t stamp = 0;
+
+	for (char *slash; (slash = strrchr(cgroup, '/')) != nullptr; *slash = '\0')
+		stamp += read_number(path_join(root.text, cgroup).text, name);
+	return stamp + read_number(root.text, name);
+}
+
+/* Covers what instance/memory.sh reads. A cgroup's files change without getting a new time. */
+static uint64_t memory_stamp(const struct paths *paths)
+{
+	const struct path root = path_join(paths->prefix, "sys/fs/cgroup");
+	const struct path v1_root = path_join(root.text, "memory");
+	uint64_t stamp = read_number(paths->prefix, "proc/meminfo") / MEMORY_STEP_KIB; /* MemTotal */
+	char name[64];
+
+	snprintf(name, sizeof name, "proc/%" PRIu64 "/cgroup",
+	        read_number(paths->relay_queue, "pid/master.pid"));
+	char *text = file_read(path_join(paths->prefix, name).text), *rest = text;
+
+	while (rest != nullptr) {
+		char *line = strsep(&rest, "\n"), *cgroup = strchr(line, '/');
+
+		if (cgroup != nullptr && strstr(line, "::/") != nullptr)
+			stamp += cgroup_stamp(root, cgroup, "memory.max");
+		else if (cgroup != nullptr && strstr(line, ":memory:/") != nullptr)
+			stamp += cgroup_stamp(v1_root, cgroup, "memory.limit_in_bytes");
+	}
+	free(text);
+	return stamp;
 }
 
 uint64_t relay_stamp_take(const struct cli *cli, const struct config *config, int64_t now_s)
@@ -99,7 +161,7 @@ uint64_t relay_stamp_take(const struct cli *cli, const struct config *config, in
 	const struct address public4 = public_addresses_get(cli, &config->settings).address4;
 	uint64_t stamp = (uint64_t)(now_s / period_s(paths)) + nat_stamp(&public4, now_s);
 
-	stamp += config_stamp(paths) + certificate_stamp(config->certificate);
+	stamp += config_stamp(paths) + certificate_stamp(config->certificate) + memory_stamp(paths);
 	stamp += file_stamp(path_join(paths->etc, "acme-options").text);
 	stamp += stamp_of(paths->prefix, POSTFIX_CONFIG_DIR);              /* the operator's Postfix */
 	stamp += stamp_of(paths->prefix, POSTFIX_COMMAND_DIR "/postconf"); /* replaced by an upgrade */
@@ -113,17 +175,9 @@ uint64_t relay_stamp_take(const struct cli *cli, const struct config *config, in
 	return stamp + file_stamp(path_join(paths->prefix, "var/lib/meshd-relay").text);
 }
 
-static struct path stamp_path(const struct paths *paths)
-{
-	struct path path;
-
-	snprintf(path.text, sizeof path.text, "%s/run/" STAMP_FILE_PREFIX "%s", paths->prefix, paths->net);
-	return path;
-}
-
 bool relay_stamp_is_current(const struct paths *paths, uint64_t stamp)
 {
-	char *text = file_read(stamp_path(paths).text);
+	char *text = file_read(run_file(paths, "").text);
 	bool is_same = text != NULL && strtoull(text, NULL, 10) == stamp;
 
 	free(text);
@@ -133,7 +187,7 @@ bool relay_stamp_is_current(const struct paths *paths, uint64_t stamp)
 
 void relay_stamp_save(const struct paths *paths, uint64_t stamp)
 {
-	int fd = open(stamp_path(paths).text, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int fd = open(run_file(paths, "").text, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return;
@@ -143,5 +197,5 @@ void relay_stamp_save(const struct paths *paths, uint64_t stamp)
 
 void relay_stamp_forget(const struct paths *paths)
 {
-	unlink(stamp_path(paths).text);
+	unlink(run_file(paths, "").text);
 }

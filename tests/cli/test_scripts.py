@@ -10,6 +10,8 @@ from tests.cli.server import NET
 from tests.cli.test_i18n import run_lib
 from tests.support.terminal import Terminal
 
+QUEUE = f"var/spool/meshd-relay/{NET}"
+
 
 def run_script(text):
     return subprocess.run(["sh", "-s", "--", "--dry-run"], input=text, capture_output=True, text=True).stdout
@@ -150,7 +152,7 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
     def settles():  # the start of a new period can cause one extra run
         return not runs() or not runs()
 
-    queue, stamp = f"var/spool/meshd-relay/{NET}", server.prefix / f"run/meshd-relay-config.{NET}"
+    stamp = server.prefix / f"run/meshd-relay-config.{NET}"
     key, chain = server.prefix / "key.pem", server.prefix / "chain.pem"
     stamp.parent.mkdir(exist_ok=True)
     server.append("meshd.conf", f"certificate {key} {chain}\n")
@@ -169,8 +171,8 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
         f"var/lib/meshd/{NET}/helo-name",
         f"var/lib/meshd/{NET}/tables/routes",
         f"var/lib/meshd/{NET}/tables/milter/routes",
-        f"{queue}/identity",
-        f"{queue}/pid/master.pid",
+        f"{QUEUE}/identity",
+        f"{QUEUE}/pid/master.pid",
     ):
         path = server.prefix / name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -184,13 +186,15 @@ def test_timer_configures_the_relay_only_after_a_change_or_a_failure(server):
     server.run("check")
     assert not stamp.exists()
     for mark in ("port-taken", "port-27-taken", "port-2587-taken"):
-        (server.prefix / queue / mark).touch()
+        (server.prefix / QUEUE / mark).touch()
         assert not settles()
-        (server.prefix / queue / mark).unlink()
+        (server.prefix / QUEUE / mark).unlink()
 
 
-@pytest.mark.parametrize("name", ["deferred/A/A1", "hold/A1"])
-def test_timer_changes_its_period_while_mail_is_queued(server, name):
+@pytest.mark.parametrize(
+    "name", [f"{QUEUE}/deferred/A/A1", f"{QUEUE}/hold/A1", f"run/meshd-relay-config.{NET}.failed"]
+)
+def test_timer_changes_its_period_while_mail_is_queued_or_a_step_has_failed(server, name):
     """The stamp is a sum that includes the number of the current period."""
 
     def stamp():
@@ -200,28 +204,53 @@ def test_timer_changes_its_period_while_mail_is_queued(server, name):
     def extra_periods():
         return int(time.time()) // (15 * 60) - int(time.time()) // (6 * 3600)
 
-    message = server.prefix / f"var/spool/meshd-relay/{NET}" / name
-    message.parent.mkdir(parents=True)
+    cause = server.prefix / name
+    cause.parent.mkdir(parents=True, exist_ok=True)
     (server.prefix / "run").mkdir(exist_ok=True)
     server.stub_script("instance/configure.sh", "")
     idle = stamp()
-    message.touch()
+    cause.touch()
     assert abs(stamp() - idle - extra_periods()) <= 1
 
 
-def test_timer_notices_flushed_hairpin_rules_behind_nat(server):
+@pytest.mark.parametrize("listing", ["exit 1", "echo 'ip daddr 9.9.9.99 tcp snat'"], ids=["flushed", "stale"])
+def test_timer_notices_wrong_hairpin_rules_behind_nat(server, listing):
     def runs():
         return server.run("relay-config", "--if-changed", PATH=f"{nft.parent}:/usr/bin:/bin")[1] == "ran\n"
 
     nft = server.prefix / "bin/nft"
     for directory in nft.parent, server.prefix / "run":
         directory.mkdir(exist_ok=True)
-    nft.write_text("#!/bin/sh\necho 'table ip meshd_hairpin { snat }'\n")
+    nft.write_text("#!/bin/sh\necho 'ip daddr 9.9.9.9 tcp snat'\n")
     nft.chmod(0o755)
     server.ok("config", "set", "public_address", "9.9.9.9")
     server.stub_script("instance/configure.sh", "echo ran\n")
     assert runs() and not (runs() and runs())
-    nft.write_text("#!/bin/sh\nexit 1\n")
+    nft.write_text(f"#!/bin/sh\n{listing}\n")
+    assert runs()
+
+
+@pytest.mark.parametrize(
+    "cgroup, name, before, after",
+    [
+        ("0::/a.slice/relay", "sys/fs/cgroup/a.slice/relay/memory.max", "max", 400 << 20),
+        ("0::/a.slice/relay", "sys/fs/cgroup/a.slice/memory.max", 800 << 20, 400 << 20),
+        ("0::/", "sys/fs/cgroup/memory.max", "max", 400 << 20),
+        ("5:cpu:/\n4:memory:/hidden", "sys/fs/cgroup/memory/memory.limit_in_bytes", 800 << 20, 400 << 20),
+        ("0::/", "proc/meminfo", "MemTotal:  800000 kB", "MemTotal:  400000 kB"),
+    ],
+)
+def test_timer_notices_a_new_memory_limit(server, cgroup, name, before, after):
+    def runs():
+        return server.ok("relay-config", "--if-changed") == "ran\n"
+
+    for path, text in (f"{QUEUE}/pid/master.pid", "   77"), ("proc/77/cgroup", cgroup), (name, before):
+        (server.prefix / path).parent.mkdir(parents=True, exist_ok=True)
+        (server.prefix / path).write_text(f"{text}\n")
+    (server.prefix / "run").mkdir(exist_ok=True)
+    server.stub_script("instance/configure.sh", "echo ran\n")
+    assert runs() and not (runs() and runs())
+    (server.prefix / name).write_text(f"{after}\n")
     assert runs()
 
 

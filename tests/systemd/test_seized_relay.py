@@ -17,7 +17,7 @@ from tests.support import sandbox, smtp
 from tests.support.build import SOURCE
 from tests.support.community import INGRESS, RELAY, RELAY_CONFIG, Community
 from tests.support.sandbox import SCRATCH, wait_until
-from tests.support.world import attach
+from tests.support.world import NET, attach
 
 pytestmark = [pytest.mark.sandbox(seconds=120), pytest.mark.ordered]
 
@@ -135,6 +135,16 @@ def test_repeated_headers_do_not_hide_the_next_message(community):
     community.wait_for_output("ana", f"meshctl trace {sender}", "> 250 2.0.0 Ok: queued as ")
     log = ana.sh(LOG)
     assert 0 < log.count("@repeated.example>") < 10 and "Suppressed" not in log
+
+
+def test_only_a_failed_step_makes_the_configuration_run_again_soon(community):
+    ana, failed = community["ana"], f"/run/meshd-relay-config.{NET}.failed"
+    obstacle = "/etc/systemd/journald@meshd-relay.conf.d"
+    ana.sh(f"meshctl relay-config && test ! -e {failed}")
+    ana.sh(f"rm -rf {obstacle}; touch {obstacle}; meshctl config set relay_log disk")
+    ana.sh(f"meshctl relay-config && test -e {failed}")
+    ana.sh(f"meshctl config unset relay_log; rm {obstacle}")
+    ana.sh(f"meshctl relay-config && test ! -e {failed}")
 
 
 def summary(ana):
