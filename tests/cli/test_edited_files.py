@@ -22,6 +22,14 @@ def test_a_comment_does_not_become_part_of_a_path(server):
     assert server.ok("config", "get", "certificate") == "/etc/ssl/mail#2.pem\n"
 
 
+@pytest.mark.parametrize("command", ["/bin/notify room#", "/bin/notify room##", "/opt/c#"])
+def test_a_final_number_sign_does_not_become_part_of_a_comment(server, command):
+    server.append("meshd.conf", "alert_command /bin/true # mine\n")
+    server.ok("config", "set", "alert_command", *command.split())
+    assert server.ok("config", "get", "alert_command") == f"{command}\n"
+    assert "# mine\n" in (server.etc / "meshd.conf").read_text()
+
+
 def test_a_value_that_would_be_cut_is_refused(server):
     assert "write \\#" in server.refuses("config", "set", "dns_command", "/usr/bin/update", "#ops")
 
