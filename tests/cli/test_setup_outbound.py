@@ -436,20 +436,16 @@ def test_stalwart_gets_an_address_outside_loopback_and_a_warning(setup):
     assert "Before version 0.16, Stalwart needs a DNS name" in output and "rate limits" in output
 
 
-OWN_VPS = {"domains": [], "friends": ["luz"]}
-
-
 @pytest.mark.parametrize(
     "chosen, other, warns",
     [
-        (["vps"], {"domains": ["ana.example"]}, False),
-        (["vps", "ana"], {}, False),
-        (["vps", "ana"], {"domains": ["ana.example"]}, True),
-        (["ana"], {"friends": ["luz", "eva"]}, True),
-        (["ana"], {"has_dynamic_address": True}, True),
+        (["vps"], {"is_dedicated": False}, False),
+        (["vps", "ana"], {"is_dedicated": True}, False),
+        (["vps", "ana"], {"is_dedicated": False}, True),
+        (["ana"], {"is_dedicated": True, "has_dynamic_address": True}, True),
     ],
 )
 def test_warns_of_unsigned_bounces_only_at_a_friends_exit(setup, chosen, other, warns):
-    setup.write(**{"answer.members": [offer("vps", **OWN_VPS), offer("ana", **OWN_VPS | other)]})
+    setup.write(**{"answer.members": [offer("vps", is_dedicated=True), offer("ana", **other)]})
     output = setup.run(*chosen)
     assert "differs from sending directly" in output and ("At a friend's exit" in output) == warns

@@ -244,7 +244,7 @@ static void member_includes_card_and_relationship_fields(void **state)
 	        " 'in_grace_period': false, 'delivered_messages': 0, 'delivers_no_mail': false, 'has_card': "
 	        "true,"
 	        " 'listed_address': '10.66.0.1', 'heard_age_s': '*', 'software': '*', 'public4': '*',"
-	        " 'has_dynamic_address': false, 'vpn_key': '-', 'domains': [],"
+	        " 'has_dynamic_address': false, 'is_dedicated': false, 'vpn_key': '-', 'domains': [],"
 	        " 'queue': {'messages_min': 0, 'oldest_age_min_s': 0, 'is_full': false}}]");
 	expect(LUZ, "find", "['luz']",
 	        "[{'is_self': true, 'distance': 0, 'connected': true, 'offers_relay': false, 'queue': '-',"
