@@ -20,6 +20,7 @@ from tests.support.vpn_monitor import count_script_runs
 from tests.support.world import NET, add_address, pings
 
 LIBRARY = "/run/single_step.so"
+WG_WRAPPER = "/usr/local/sbin/wg"
 IPV6_OFF = "/proc/sys/net/ipv6/conf/all/disable_ipv6"
 NETWORK_STATE = f"nft list table inet meshd_{NET}; ip -6 rule; ip -brief address show {NET} scope global"
 FLOOD = "(echo add table ip flood; seq -f 'add chain ip flood c%g' 9000) | nft -f -"
@@ -187,18 +188,42 @@ class TestWireGuard(Scenario):
         report_ana(connected=False)
         assert monitor.step(3) == 3
 
-    def test_restores_a_lost_port_in_one_round(self, luz, monitor):
+    @pytest.mark.parametrize(
+        "fields, runs",
+        [({"has_dynamic_address": True}, 2), ({"has_dynamic_address": True, "offers_relay": True}, 12)],
+    )
+    def test_runs_wg_once_a_minute_unless_a_relay_may_move(self, luz, monitor, report_ana, fields, runs):
+        report_ana(connected=True, **fields)
+        monitor.step(6)
+        luz.write(WG_WRAPPER, '#!/bin/sh\necho >>/run/wg-runs\nexec /usr/bin/wg "$@"\n')
+        luz.sh(f"chmod +x {WG_WRAPPER}; : >/run/wg-runs")
+        monitor.step(12)
+        assert len(luz.sh(f"rm {WG_WRAPPER}; cat /run/wg-runs")) == runs
+
+    def test_restores_a_lost_port_within_a_minute(self, luz, monitor):
+        monitor.step(6)
         luz.sh(f"wg set {NET} listen-port 40000")
-        monitor.step(traffic=False)
+        monitor.step(6)
         assert luz.sh(self.show_port) == "655\n"
 
     def test_records_the_address_of_a_friend_who_roams(self, community, luz, monitor):
         ana = community["ana"]
+        monitor.step(6)
         ana.sh("ip -4 address flush dev wan")
         add_address(ana, "wan", "203.0.113.112")
         wait_until("ana reaches luz", lambda: pings(ana, vpn_address(luz)))
-        monitor.step()
+        monitor.step(6)
         assert luz.sh(self.show_source) == "203.0.113.112\n"
+
+    def test_notices_silence_three_rounds_after_a_disconnection(self, community, luz, monitor, report_ana):
+        monitor.step(6)
+        community["ana"].sh(f"systemctl stop {self.unit}")
+        report_ana(connected=False, public4="203.0.113.112")
+        monitor.step(3, traffic=False)
+        assert luz.sh(self.show_source) == "\n"
+        community["ana"].sh(f"systemctl start {self.unit}")
+        monitor.step(traffic=False)
+        luz.sh(f"wg set {NET} peer $(wg show {NET} peers) endpoint 203.0.113.112:655")
 
     def test_runs_every_round_while_a_friend_is_silent(self, community, luz, monitor):
         monitor.wait_for_link()
