@@ -272,12 +272,27 @@ static char *take_address(char *field, char out[HEADER_ADDRESS_SIZE])
 	return end;
 }
 
-/* Returns `text` without the blanks and quotes around it. */
+/* Removes the quotes from a display name, and the backslash from each quoted pair (RFC 5322 3.2.1). */
+static void unquote(char *name)
+{
+	char *out = name;
+
+	for (const char *at = name; *at != '\0'; at++) {
+		if (*at == '\\' && at[1] != '\0')
+			*out++ = *++at;
+		else if (*at != '"')
+			*out++ = *at;
+	}
+	*out = '\0';
+}
+
+/* Returns `text` without its quoting and the blanks around it. */
 static const char *trim_name(char *text)
 {
-	for (size_t length = strlen(text); length > 0 && strchr(" \"", text[length - 1]) != NULL; length--)
+	unquote(text);
+	for (size_t length = strlen(text); length > 0 && text[length - 1] == ' '; length--)
 		text[length - 1] = '\0';
-	return text + strspn(text, " \"");
+	return text + strspn(text, " ");
 }
 
 /* Returns the content of the comment that directly follows an address, or "". */

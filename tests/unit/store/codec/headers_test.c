@@ -129,6 +129,8 @@ static void finds_the_address_and_name_in_from(void **state)
 	        {"From: \"Ana Gil <a@b>\n", "a@b", "Ana Gil"},
 	        {"From: c@d\" <a@b>\n", "a@b", "c@d"},
 	        {"From: \"Ana a@b\n", "a@b", "Ana"},
+	        {"From: \"Ana \\\"Nita\\\"\" <a@b>\n", "a@b", "Ana \"Nita\""},
+	        {"From: \"Gil, Ana\" via Ventas <a@b>\n", "a@b", "Gil, Ana via Ventas"},
 	        {"From: Ana :( <a@b>\n", "a@b", "Ana :("},
 	        {"From: (x (y) <c@d>) <a@b>\n", "a@b", "(x (y) <c@d>)"},
 	        {"From: \"Gil, <c@d>\"\n\t<a@b>\n", "a@b", "Gil, <c@d>"},
