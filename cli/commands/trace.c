@@ -149,6 +149,9 @@ static void add_queue(struct trace *trace, const json_t *queue)
 			trace_copy_identity(message, handover);
 		json_object_set_new(message, "message",
 		        json_integer(message_number(trace->messages, first, queued, handover)));
+		json_object_set(message, TRACE_BEGAN,
+		        handover != nullptr ? json_object_get(handover, TRACE_BEGAN)
+		                            : json_object_get(message, "time"));
 		json_array_append_new(trace->messages, message);
 	}
 }
@@ -241,6 +244,8 @@ static void add_results(const struct trace *trace, bool is_home, json_t *view)
 	const struct search *search = &trace->query.search;
 	int64_t omitted_s = trace->query.omitted_s;
 
+	trace_end_page(&trace->query, trace->messages);
+	trace_end_page(&trace->query, json_object_get(view, "relay_log"));
 	json_object_update_new(view, json_pack("{s:s, s:O, s:O, s:b}", "address",
 	                                     search->kind == SEARCH_FRAGMENT ? search->text : search->address,
 	                                     "messages", trace->messages, "unanswered", trace->unanswered,

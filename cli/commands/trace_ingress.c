@@ -13,7 +13,10 @@
 #include "proto/util/alloc.h"
 #include "store/state/message_log.h"
 
-enum { TRANSACTION_S = 5 }; /* at most this long between two records of one transaction */
+enum {
+	TRANSACTION_S = 5, /* at most this long between two records of one transaction */
+	EARLY_MAX = 256,
+};
 
 struct collector {
 	const struct paths *paths;
@@ -21,6 +24,10 @@ struct collector {
 	struct trace_list logged;
 	struct trace_list quarantined; /* the messages that `logged` lacks */
 	int64_t oldest_s;              /* Unix time of the oldest record of any message, or 0 */
+
+	/* A ring of EARLY_MAX verdicts before DATA, which match if the headers of their message do. */
+	struct message_record *early;
+	size_t early_count; /* including those that were overwritten */
 };
 
 /* Names an entry within its message, or links to a message. */
@@ -28,13 +35,17 @@ struct list_key {
 	char text[sizeof(struct message_record)];
 };
 
+static bool matches_headers(const struct search *search, const struct message_record *record)
+{
+	return search_matches_address(search, record->identity.from) ||
+	       search_matches_name(search, record->identity.from_name) ||
+	       search_matches_id(search, record->identity.message_id);
+}
+
 static bool is_match(const struct search *search, const struct message_record *record)
 {
 	return search_matches_address(search, record->sender) ||
-	       search_matches_address(search, record->recipient) ||
-	       search_matches_address(search, record->identity.from) ||
-	       search_matches_name(search, record->identity.from_name) ||
-	       search_matches_id(search, record->identity.message_id) ||
+	       search_matches_address(search, record->recipient) || matches_headers(search, record) ||
 	       search_matches_id(search, record->id);
 }
 
@@ -350,6 +361,21 @@ static void add_match(struct collector *collector, const struct message_record *
 		find_copy(collector, list, record);
 }
 
+/* Adds the recipients that the transaction of `record` lost before DATA. */
+static void add_early_verdicts(struct collector *collector, const struct message_record *record)
+{
+	size_t count = collector->early_count;
+
+	for (size_t i = count > EARLY_MAX ? count - EARLY_MAX : 0; i < count; i++) {
+		struct message_record *early = &collector->early[i % EARLY_MAX];
+
+		if (early->id[0] == '\0' || strcmp(early->id, record->id) != 0)
+			continue;
+		add_match(collector, early);
+		early->id[0] = '\0';
+	}
+}
+
 static void on_logged(void *context, const struct message_record *record)
 {
 	struct collector *collector = context;
@@ -359,10 +385,15 @@ static void on_logged(void *context, const struct message_record *record)
 	/* An older message is collected if it was sent, since its bounce may be recent. */
 	if (record->time_s < collector->search->since && !has_outcome(record, MESSAGE_SENT))
 		return;
-	if (has_outcome(record, MESSAGE_SEND_BOUNCED))
+	if (has_outcome(record, MESSAGE_SEND_BOUNCED)) {
 		add_bounce(collector, record);
-	else if (is_match(collector->search, record))
+	} else if (is_match(collector->search, record)) {
+		if (matches_headers(collector->search, record))
+			add_early_verdicts(collector, record);
 		add_match(collector, record);
+	} else if (record->size == 0) {
+		collector->early[collector->early_count++ % EARLY_MAX] = *record;
+	}
 }
 
 static enum exit_status search_quarantine(const struct cli *cli, struct collector *collector)
@@ -380,13 +411,15 @@ enum exit_status trace_ingress(
 	struct collector collector = {.paths = &cli->paths,
 	        .search = &query->search,
 	        .logged = trace_list_create(query),
-	        .quarantined = trace_list_create(query)};
+	        .quarantined = trace_list_create(query),
+	        .early = allocate(EARLY_MAX, sizeof *collector.early)};
 	enum exit_status status = become_ingress_user(cli);
 
 	if (status == EXIT_OK && !message_log_read(&cli->paths, on_logged, &collector))
 		status = fail_file(cli->paths.ingress);
 	if (status == EXIT_OK)
 		status = search_quarantine(cli, &collector);
+	free(collector.early);
 	trace_list_finish(&collector.logged, entries);
 	trace_list_finish(&collector.quarantined, entries);
 	*log_start_s = collector.oldest_s != 0 ? collector.oldest_s : time(NULL);

@@ -106,12 +106,25 @@ void trace_list_finish(struct trace_list *list, json_t *out)
 
 		json_object_foreach(entries, key, entry) {
 			json_object_set_new(entry, "message", json_integer(number));
+			json_object_set_new(entry, TRACE_BEGAN, json_integer(time_at(list, i)));
 			if (field_integer(entry, "time") >= list->query->search.since)
 				json_array_append(out, entry);
 		}
 	}
 	json_decref(list->messages);
 	json_decref(list->links);
+}
+
+void trace_end_page(const struct trace_query *query, json_t *entries)
+{
+	for (size_t i = json_array_size(entries); i-- > 0;) {
+		json_t *entry = json_array_get(entries, i);
+
+		if (query->omitted_s != 0 && field_integer(entry, TRACE_BEGAN) <= query->omitted_s)
+			json_array_remove(entries, i);
+		else
+			json_object_del(entry, TRACE_BEGAN);
+	}
 }
 
 struct sorted_entry {

@@ -9,6 +9,8 @@
 
 #include "cli/commands/trace_search.h"
 
+#define TRACE_BEGAN "began" /* an entry's field for when its message began, until trace_end_page() */
+
 /* What all sources share. */
 struct trace_query {
 	struct search search;
@@ -50,6 +52,12 @@ json_t *trace_entries(const json_t *message);
 
 /* Removes an entry from `message`, and frees the message if that was its last. */
 void trace_list_remove_entry(struct trace_list *list, json_t *message, const char *key);
+
+/*
+ * Removes the entries that the next page will list, so that all sources end at the same time. Call it after
+ * every source has been read.
+ */
+void trace_end_page(const struct trace_query *query, json_t *entries);
 
 /* Sorts an array of entries by time. Those with the same time keep their order. */
 void trace_sort(json_t *entries);

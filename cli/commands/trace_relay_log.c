@@ -170,7 +170,15 @@ static const char *link_of(struct log_reader *reader, const struct log_line *lin
 	return line->process;
 }
 
-/* The milter writes to the log itself, so its line can overtake the one with the Message-ID. */
+/*
+ * A rejected recipient is logged before the Message-ID. The milter writes to the log itself, so its line can
+ * come first too.
+ */
+static bool may_precede_message_id(const struct log_line *line)
+{
+	return line->event == LOG_LIVE || (line->event == LOG_REJECTION && strcmp(line->id, "NOQUEUE") != 0);
+}
+
 static void read_result(struct log_reader *reader, const struct log_line *line)
 {
 	if (is_test_message(line->recipient))
@@ -180,7 +188,7 @@ static void read_result(struct log_reader *reader, const struct log_line *line)
 
 		add_entry(reader, link_of(reader, line), entry);
 		json_decref(entry);
-	} else if (line->event == LOG_LIVE && get_fact(reader, line->id, "message_id") == nullptr) {
+	} else if (may_precede_message_id(line) && get_fact(reader, line->id, "message_id") == nullptr) {
 		if (get_fact(reader, line->id, "early") == nullptr)
 			set_fact(reader, line->id, "early", json_array());
 		json_array_append_new(get_fact(reader, line->id, "early"), entry_of(reader, line));

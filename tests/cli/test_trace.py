@@ -305,10 +305,50 @@ def test_mailings_do_not_push_other_mail_out(search, outcome, fields):
 
 
 def test_quotes_each_reply_unless_there_are_many(search):
-    refused = [{**each, "reply": f"550 No {each['recipient']}"} for each in mailing(1, "refused")]
+    refused = [{**each, "reply": f"550 No, see {each['id']}"} for each in mailing(1, "refused")]
     assert search(refused[:3], "tia").count("> 550 No") == 3
     screen = search(refused, "tia")
-    assert screen.count("> 550 No") == 1 and "> 550 No m0@far.example The reply is for the first" in screen
+    assert screen.count("> 550 No") == 1 and f"{refused[0]['id']} The reply is for the first" in screen
+
+
+def test_groups_replies_that_differ_only_in_the_recipient(search):
+    refused = [{**each, "reply": f"550 <{each['recipient']}>: Who?"} for each in mailing(1, "refused", 9)]
+    refused[8]["reply"] = "552 Mailbox full"
+    assert search(refused[:3], "tia").count("Who?") == 1
+    screen = search(refused, "tia")
+    assert screen.count("Who?") == 1 and "> 552 Mailbox full" in screen
+
+
+def test_groups_a_mailing_that_was_split_by_the_ids_that_it_prints(search):
+    sent = mailing(1, "sent", 4, sender=SENT["sender"])
+    for n, each in enumerate(sent):
+        each["reply"] = f"250 2.0.0 Ok: queued as Q{n}"
+    bounces = [
+        {**record(n, 0, "send-bounced", f"m{n}@far.example"), "queue_id": f"Q{n}", "reply": "550 Who?"}
+        for n in (0, 1)
+    ]
+    waiting = [{**OUTBOUND, "id": f"Q{n}", "recipient": f"m{n}@far.example"} for n in (2, 3)]
+    screen = search([*sent, *bounces], "tia", queued=waiting)
+    assert screen.count("Bounced") == 1 and re.findall(r"Queue ID: (\w+)", screen) == ["Q2", "Q3"]
+
+
+def test_gives_each_recipient_the_id_of_its_own_quarantined_copy(server, search):
+    held = mailing(1, "quarantined", 2)
+    for name in ("new", "envelopes"):
+        directory = server.prefix / "var/lib/meshd-ingress" / NET / "quarantine" / name
+        directory.mkdir(parents=True)
+        for each in held:
+            (directory / each["id"]).write_text(json.dumps(each))
+    assert re.findall(r"quarantine show (\S+)", search(held, "tia")) == [each["id"] for each in held]
+
+
+@pytest.mark.parametrize("text", ["rosa gil", HEADERS["message_id"], HEADERS["from"]])
+def test_a_header_finds_the_recipients_that_were_rejected_before_data(search, text):
+    gone, other = ({**record(n, 1, "refused", f"gone{n}@luz.example"), "size": 0} for n in (1, 2))
+    records = [gone, other, {**record(1, 1, "delivered"), **HEADERS}]
+    screen = search(records, text)
+    assert "-> 2 recipients" in screen and "<gone1@luz.example> Rejected" in screen and "gone2" not in screen
+    assert "gone" not in search(records, "marta")
 
 
 def test_keeps_different_messages_apart(search):
@@ -515,6 +555,29 @@ def test_a_reused_queue_id_is_another_message(log):
             f"cleanup[1]: A1: milter-discard: END-OF-MESSAGE {CLIENT} milter triggers DISCARD action; ",
         )
     assert log.results("one@id") == [("sent", "250 one")] and log.screen("A1").count("Message-ID") == 2
+
+
+def test_a_message_id_finds_the_recipients_that_were_rejected_before_data(log):
+    log.add(
+        f"smtpd[1]: A1: milter-reject: RCPT {CLIENT} 550 Who?; from=<a@b> to=<gone@d> {HELO}",
+        "cleanup[1]: A1: message-id=<one@id>",
+        f"milter[1]: A1: from=<a@b>, to=<c@d>, {HOME}, status=sent (250 Ok)",
+    )
+    assert log.results("one@id") == [("rejected", "550 Who?"), ("sent", "250 Ok")]
+
+
+def test_pages_repeat_nothing_when_several_sources_match(search, log):
+    records = [
+        {**record(n, 0, "delivered"), "time": NOW - HOUR + 2 * n, "message_id": f"home{n}@id"}
+        for n in range(120)
+    ]
+    search(records, "nico", queued=[{**QUEUED, "time": NOW - 2 * HOUR, "sender": "nico@b"}])
+    for n in range(240):
+        sent = f"milter[1]: A{n}: from=<nico@b>, to=<c@d>, {HOME}, status=sent (250 Ok)"
+        log.add(f"cleanup[1]: A{n}: message-id=<relay{n}@id>", sent, at=NOW - HOUR + n)
+    pages = "".join(older_pages(lambda *options: log.screen("nico", *options)))
+    found = re.findall(r"<(\w+)@id>", pages)
+    assert len(found) == len(set(found)) == 360 and pages.count("Queued at ana") == 1
 
 
 def test_a_relay_counts_messages_and_reaches_older_ones(log):
