@@ -38,8 +38,9 @@ def _remove():
     for link, target in _LINKS.items():
         if link.is_symlink() and link.readlink() == target:
             link.unlink()
-    for member in DIRECTORY.glob("*"):  # an interrupted `meshctl relay-config` leaves this file
-        Path(f"/run/meshd-relay-config.{member.name}.pending").unlink(missing_ok=True)
+    for member in DIRECTORY.glob("*"):  # `meshctl relay-config` can leave these files
+        for suffix in "pending", "failed":
+            Path(f"/run/meshd-relay-config.{member.name}.{suffix}").unlink(missing_ok=True)
 
     def is_deleted():  # a killed demo's last jobs may still be writing
         shutil.rmtree(DIRECTORY, ignore_errors=True)
