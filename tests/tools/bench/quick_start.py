@@ -28,7 +28,6 @@ MX_PAUSE_MINUTES = 4  # twice FAST_INTERVAL_MS in proto/relay/mx_monitor.c
 SETTLING_MINUTES_MAX = 88  # FAST_PERIOD_MS is an hour
 VPNS = {"tinc": "tinc", "wireguard": "WireGuard"}  # by the value of --vpn
 PROCESSES_MAX = {"Home": 1000, "VPS": 400}  # per hour
-EXTRA_PROCESSES = {"tinc": 0, "wireguard": 400}
 HOME_LOG_LINES_MAX = 350  # per day
 VPN_PORT, SECTOR_BYTES, MONTH = 655, 512, 30 * DAY
 
@@ -208,8 +207,7 @@ def figures(title, observer, processes_max=None, lines_max=None):
 
 def pair_figures(vpn, home, vps):
     for role, observer, lines_max in ("Home", home, HOME_LOG_LINES_MAX), ("VPS", vps, None):
-        processes_max = PROCESSES_MAX[role] + EXTRA_PROCESSES[vpn]
-        yield from figures(f"{role} with {VPNS[vpn]}", observer, processes_max, lines_max)
+        yield from figures(f"{role} with {VPNS[vpn]}", observer, PROCESSES_MAX[role], lines_max)
     yield Figure(f"Idle {VPNS[vpn]} link", home.traffic["VPN"] * MONTH / home.seconds / 1e9, "GB/month")
     # Any event makes checks frequent again, in which case the figures above are not steady-state.
     events = home.events + vps.events

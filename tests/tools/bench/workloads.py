@@ -104,8 +104,8 @@ def deliver(route, size_bytes=MESSAGE_BYTES, recipients=1, messages=1):
 def median_seconds(lab, routes, rounds=ROUNDS, recipients=1, **workload):
     """The contenders take turns. A small message goes first, so that each has its connections open.
 
-    It has the same recipients, because Postfix uses one connection for every 50. It reaches the mailbox before
-    the last reply has crossed the link, so its connection is not free at once.
+    It has the same recipients, because Postfix uses one connection for every 50. It reaches the mailbox
+    before the last reply has crossed the link, so its connection is not free at once.
     """
     samples = {contender: [] for contender in routes}
     for _ in range(1 if lab.is_quick else rounds):
