@@ -371,7 +371,7 @@ def test_verdicts_before_data_stay_with_their_own_message(search):
 def older_pages(run):
     """Returns the screens of `run(*options)`, following the hints to older messages."""
     screens = [run()]
-    while hint := re.search(r"add: --until '(.*?)'", screens[-1]):
+    while hint := re.search(r"use: --until '(.*?)'", screens[-1]):
         screens.append(run("--until", hint[1]))
     return screens
 
