@@ -2,6 +2,7 @@
 #include "agent/milter/launch.h"
 
 #include <err.h>
+#include <errno.h>
 #include <grp.h>
 #include <pwd.h>
 #include <signal.h>
@@ -61,8 +62,11 @@ static void drop_privileges(struct account account)
 	size_t size = 0;
 
 	while (input != nullptr && getline(&line, &size, input) > 0) {
-		if (log_filter_passes(&filter, line))
-			dprintf(STDOUT_FILENO, "%s", line);
+		if (!log_filter_passes(&filter, line))
+			continue;
+		/* Without us, master(8) exits, and the relay is restarted with a new stream. */
+		if (dprintf(STDOUT_FILENO, "%s", line) < 0 && (errno == EPIPE || errno == ECONNRESET))
+			exit(EXIT_FAILURE);
 	}
 	exit(EXIT_SUCCESS);
 }

@@ -5,6 +5,7 @@ All of ana's writes go to one ext4 file system, whose raw device is searched. lu
 last test. The documented commands that read the relay's journal are tested here too.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -123,6 +124,17 @@ def test_an_upgrade_applies_the_journals_settings_and_keeps_the_log(community):
     senders = send(community, 10)
     log = ana.sh(LOG)
     assert [sender for sender in (earlier, *senders) if sender not in log] == []
+
+
+def test_logging_resumes_after_the_journal_was_stopped(community):
+    def logs_a_new_client():
+        with contextlib.suppress(OSError):  # the relay restarts
+            return answers_live(community) and ana.sh(LOG).count("connect from") > before
+
+    ana = community["ana"]
+    ana.sh("systemctl stop systemd-journald@meshd-relay")
+    before = ana.sh(LOG, check=False).count("connect from")
+    wait_until("the relay logs again", logs_a_new_client, interval=1)
 
 
 def test_repeated_headers_do_not_hide_the_next_message(community):
