@@ -213,6 +213,16 @@ def test_timer_changes_its_period_while_mail_is_queued_or_a_step_has_failed(serv
     assert abs(stamp() - idle - extra_periods()) <= 1
 
 
+def test_timer_repeats_a_failed_run_even_if_it_has_undone_the_change(server):
+    marker = server.prefix / f"run/meshd-relay-config.{NET}.failed"
+    marker.parent.mkdir(exist_ok=True)
+    server.stub_script("instance/configure.sh", "")
+    server.ok("relay-config", "--if-changed")
+    marker.touch()
+    server.stub_script("instance/configure.sh", f"echo ran; rm -f {marker}; exit 1\n")
+    assert [server.run("relay-config", "--if-changed")[1] for _ in range(2)] == ["ran\n", "ran\n"]
+
+
 @pytest.mark.parametrize("listing", ["exit 1", "echo 'ip daddr 9.9.9.99 tcp snat'"], ids=["flushed", "stale"])
 def test_timer_notices_wrong_hairpin_rules_behind_nat(server, listing):
     def runs():
