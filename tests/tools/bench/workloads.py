@@ -154,8 +154,9 @@ def outbound_routes(lab):
 
 def compare_outbound(lab, name, key, at_most, **workload):
     seconds = median_seconds(lab, outbound_routes(lab), **workload)
-    time.sleep(SETTLE_SECONDS)
-    assert peers.has_just_reused(lab[SENDING_HOMES[REUSING]]), "a new connection would flatter our time"
+    if "messages" not in workload:  # for several, every contender opens more connections
+        time.sleep(SETTLE_SECONDS)
+        assert peers.has_just_reused(lab[SENDING_HOMES[REUSING]]), "a new connection would flatter our time"
     return against_best_postfix(f"Outbound: {name}", seconds, key, at_most)
 
 
