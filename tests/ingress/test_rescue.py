@@ -110,7 +110,8 @@ def test_message_is_copied_and_deferred(home, server, start):
 
 def test_copies_large_messages_from_48_connections_at_once(home, start):
     """Together, they exceed what the rescue server keeps in memory for a relay."""
-    sandbox.run("mount", "-o", "remount,size=400m", DESK)
+    sandbox.run("umount", DESK)  # an ordinary user's namespace refuses a remount
+    sandbox.run("mount", "-t", "tmpfs", "-o", "size=400m", "desk", DESK)
     rescue = start("Maildir")
     relays, text = [home.connect() for _ in range(48)], (b"x" * 65534 + b"\r\n") * 96
     all_sent = threading.Barrier(len(relays))
