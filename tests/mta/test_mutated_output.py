@@ -22,6 +22,7 @@ TEXT = r'"([^"\\]|\\["\\])*"'  # a JSON string without a control character
 HELD = r'"held"(,"oldest_unheld_s":\d+)?'
 DEFERRAL = rf'"deferral":("none"|{HELD}|"(reply|connection|local)","reason":{TEXT}(,"reply_code":[45]\d\d)?)'
 STATS = rf'\{{"domain":"(eva|luz|mar|sol)\.test","count":\d+,"kib":\d+,"oldest_s":\d+,{DEFERRAL}\}}'
+SENDERS = r'("(eva|luz|mar|sol)\.test",?)*'
 WORD = r'"([!#-\[\]-~]|\\["\\]){0,255}"'
 MESSAGE = rf'\{{"id":"\w+","arrival_s":\d+,"sender":{WORD},"recipient":{WORD},{DEFERRAL}\}}'
 PIECES = ("\n", "\r", "\t", " ", "\x1b", '"', "\\", "@", "<", ">", "%s", "&", "\u00df", "-", "x" * 300)
@@ -61,7 +62,7 @@ def check(argv, inputs, line_form):
 @pytest.mark.parametrize(
     "output, line_form",
     [
-        ("relay", rf'\{{"domains":\[{STATS}(,{STATS})*\],"outbound":\[\]\}}'),
+        ("relay", rf'\{{"domains":\[{STATS}(,{STATS})*\],"outbound":\[\],"senders":\[{SENDERS}\]\}}'),
         ("messages", rf'\{{"total":\d+,"list":\[{MESSAGE}(,{MESSAGE})*\]\}}'),
     ],
     ids=["stats", "messages"],

@@ -41,7 +41,7 @@ static const struct {
         {{.type = MESSAGE_FAREWELL}, BYTES("\x91\x16")},
         {{MESSAGE_EXIT_STATUS,
                  .exit = {EXIT_PORT_BLOCKED, EXIT_NAMES_OK, {4, {192, 0, 2, 1}}, {"x.y"}, {"z.y"}, true, 9, 8,
-                         7, 6, {.text = "no"}, BOUNCE_HELO_UNKNOWN, 0, 0, false, 0}},
+                         7, 6, {.text = "no"}, BOUNCE_HELO_UNKNOWN, 0, 0, false, 0, false}},
                 BYTES("\x9c\x17\x02\x01\xc4\x04\xc0\x00\x02\x01\xa3x.y\xa3z.y\x01\x09\x08\x07\x06\xa2no")},
         {{MESSAGE_EXPIRED, .entries = &(const struct expiry_counter){"x.y", 7, 8, 9}, .count = 1},
                 BYTES("\x92\x18\x91\x94\xa3x.y\x07\x08\x09")},
