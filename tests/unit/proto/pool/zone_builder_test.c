@@ -324,6 +324,29 @@ static void spf_keeps_an_unselected_exit_that_the_card_names(void **state)
 	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf" BEA);
 }
 
+/* SPEC 7.5, 10.5. luz is the only link to her exit eva. */
+static void spf_keeps_a_removed_exit_while_it_answers(void **state)
+{
+	struct person eva;
+
+	(void)state;
+	person_init(&eva, 'e', "eva");
+	persons_befriend(&luz, &eva);
+	luz.card.exits = bytes_of(eva.key, KEY16_SIZE);
+	send_card(&luz);
+	send_card(&eva);
+	probe_all(nullptr, RELAY_PROBE_CONFIRMED);
+	luz.friend_count = 0;
+	send_card(&luz);
+	reachability_run(&reachability, &ctx, &members);
+	assert_true(members_find(&members, eva.key)->in_grace_period);
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf 198.51.100.5");
+	probe_all(&eva, RELAY_PROBE_UNREACHABLE);
+	ctx.now.mono_ms += 30000;
+	probe_all(&eva, RELAY_PROBE_UNREACHABLE);
+	assert_string_equal(lookup(name_of("_spf.", &luz), ZONE_SPF), "spf");
+}
+
 /* Makes cas introduce fake relays that select themselves, offer outbound relaying and are up. */
 static void add_fake_relays(unsigned count)
 {
@@ -544,6 +567,7 @@ UNIT_MAIN(CASE(tlsa_covers_all_relays_and_publisher), CASE(forged_publisher_cann
         CASE(deduplicates_relays_with_same_address),
         CASE(ipv6_is_published_only_if_all_relays_and_the_home_have_it),
         CASE(spf_names_only_the_members_own_exits), CASE(spf_keeps_an_unselected_exit_that_the_card_names),
+        CASE(spf_keeps_a_removed_exit_while_it_answers),
         CASE(fake_relays_cannot_overflow_rrsets_or_displace_real_ones),
         CASE(discovery_name_has_the_addresses_of_working_relays),
         CASE(blocking_member_removes_its_fake_relay_immediately),
