@@ -108,11 +108,6 @@ bool exit_drains_run(struct exit_drains *drains, struct context *ctx, const stru
 	return has_changed;
 }
 
-static int by_key16(const void *a, const void *b)
-{
-	return memcmp(a, b, KEY16_SIZE);
-}
-
 struct bytes exit_drains_list(const struct exit_drains *drains, uint8_t out[CARD_EXITS_MAX][KEY16_SIZE])
 {
 	unsigned count = 0;

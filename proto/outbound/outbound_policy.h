@@ -49,8 +49,8 @@ void outbound_policy_fini(struct outbound_policy *policy);
 void outbound_policy_restore(struct outbound_policy *policy, struct bytes value);
 
 /*
- * Checks one command, and charges the recipients if DATA is accepted. meshd's probes use the cached port test
- * result and are not logged.
+ * Checks one command, and charges the recipients if the final dot is accepted. meshd's probes use the cached
+ * port test result and are not logged.
  */
 enum outbound_verdict outbound_policy_check(struct outbound_policy *policy, struct context *ctx,
         const struct outbound_policy_inputs *inputs, const struct outbound_request *request);

@@ -149,3 +149,8 @@ bool key16_is_label_of(const uint8_t key[KEY16_SIZE], const char *host)
 
 	return key16_parse_label(host, label) && memcmp(label, key, KEY16_SIZE) == 0;
 }
+
+int by_key16(const void *a, const void *b)
+{
+	return memcmp(a, b, KEY16_SIZE);
+}

@@ -63,5 +63,8 @@ bool key16_parse(const char *text, size_t length, uint8_t out[KEY16_SIZE]);
 /* Like key16_parse(), for the first label of a multi-label host name. */
 bool key16_parse_label(const char *host, uint8_t out[KEY16_SIZE]);
 
+/* Compares two KEY16s, as for qsort(). */
+int by_key16(const void *a, const void *b);
+
 /* Returns true if that label is the KEY16 of `key`, as in the member's MX name. */
 bool key16_is_label_of(const uint8_t key[KEY16_SIZE], const char *host);

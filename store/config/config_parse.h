@@ -2,7 +2,7 @@
  *
  * Parser for the four configuration files described in meshd.conf(5). No I/O.
  *
- * Each line is one entry with whitespace-separated fields. "#" starts a comment.
+ * Each line is one entry with whitespace-separated fields. For comments, see line_without_comment().
  *
  *   meshd.conf  SETTING VALUE...                   see the table in config_settings.c
  *   friends     NAME KEY ADDRESS [PORT [HOST...]]  HOST: public VPN endpoint; "-": none
