@@ -61,17 +61,22 @@ def rosa(home):
     return lambda: rig.Relay(home.rosa)
 
 
+def replace_and_wait_for_probes(path, text):
+    """Each changed file starts a round of probes, whose connections a test would count as mail."""
+    now_ms = int(time.time() * 1000)
+    sandbox.replace(path, text)
+    sandbox.wait_until("a new round has ended", lambda: rig.evidence()["probed_ms"] >= now_ms, interval=0.02)
+
+
 def admit(certificates):
-    """Makes these friends the home's relays, and waits for the probes that a new roster starts."""
+    """Makes these friends the home's relays."""
     friends = (f"{name} {rig.key_text(name)} 10.66.0.{i} allowed\n" for i, name in enumerate(certificates, 2))
-    sandbox.replace(rig.ETC / "friends", "".join(friends))
+    replace_and_wait_for_probes(rig.ETC / "friends", "".join(friends))
     roster = [
         {"key": rig.key_text(name), "pin": each.pin, "public4": rig.ANA_PUBLIC, "public6": None, "until_s": 0}
         for name, each in certificates.items()
     ]
-    now_ms = int(time.time() * 1000)
-    sandbox.replace(rig.VAR / "ingress-relays.json", json.dumps({"relays": roster}))
-    sandbox.wait_until("a new round has ended", lambda: rig.evidence()["probed_ms"] >= now_ms, interval=0.02)
+    replace_and_wait_for_probes(rig.VAR / "ingress-relays.json", json.dumps({"relays": roster}))
 
 
 def pipeline(relay, *users, **origin):
