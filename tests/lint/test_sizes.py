@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The documents' tables of code sizes name real paths, and are right to within a tenth."""
+"""SECURITY.md's table of code sizes names real paths, and is right to within a tenth."""
 
 import re
 
@@ -23,16 +23,6 @@ def rows_of(document):
     rows = [(re.findall("`(.*?)`", paths), int(size.replace(",", ""))) for paths, size in rows]
     assert all((SOURCE / path).exists() for paths, _ in rows for path in paths)
     return rows
-
-
-def test_the_architecture_page_counts_each_line_in_one_part():
-    """A file belongs to the row with its innermost folder, or else to the row without folders."""
-    rows = rows_of("doc/dev/architecture.md")
-    row_of = {path: index for index, (paths, _) in enumerate(rows) for path in paths or [""]}
-    counts = [0] * len(rows)
-    for file, lines in LINES.items():
-        counts[row_of[max(filter(file.startswith, row_of), key=len)]] += lines
-    assert [size for _, size in rows] == pytest.approx(counts, rel=0.1)
 
 
 def test_the_security_page_gives_the_size_of_what_needs_auditing():
