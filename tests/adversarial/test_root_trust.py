@@ -135,6 +135,7 @@ def test_root_trusts_none_of_our_accounts(build, vpn):
     spare.run("meshctl restore --yes /run/backup")
 
     root.run("meshctl config set relay no && meshctl undo")
+    root.run(f"systemctl stop meshd@{NET} meshd-ingress@{NET}")  # as prerm does before any purge
     root.run(f"sh {SOURCE}/debian/meshd.postrm purge")
     assert_all_are_exceptions(root, spare)
 
