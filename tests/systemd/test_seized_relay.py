@@ -58,6 +58,15 @@ def community(build):
         ana.shut_down()
 
 
+@pytest.fixture
+def paused_timer(community):
+    """Keeps the timer from running `meshctl relay-config` between a test's own run and its assertions."""
+    ana, unit = community["ana"], f"meshd-relay-config@{NET}"
+    ana.sh(f"systemctl stop {unit}.timer && systemctl start {unit}.service")  # waits for a run in progress
+    yield
+    ana.sh(f"systemctl start {unit}.timer")
+
+
 def answers_live(community):
     return smtp.rcpt("nadie@luz.example", to=community["ana"].public, machine=community.external)[0] == "5"
 
@@ -100,7 +109,7 @@ def test_the_log_is_kept_for_two_days_and_not_forwarded(community):
     assert {"MaxRetentionSec=2day", "ForwardToSyslog=no"} <= set(settings)
 
 
-def test_a_setting_keeps_the_log_on_disk(community):
+def test_a_setting_keeps_the_log_on_disk(community, paused_timer):
     ana = community["ana"]
     pid = ana.sh(f"systemctl show -p MainPID {RELAY}")
     ana.sh("meshctl config set relay_log disk && meshctl relay-config")
@@ -149,7 +158,7 @@ def test_repeated_headers_do_not_hide_the_next_message(community):
     assert 0 < log.count("@repeated.example>") < 10 and "Suppressed" not in log
 
 
-def test_only_a_failed_step_makes_the_configuration_run_again_soon(community):
+def test_only_a_failed_step_makes_the_configuration_run_again_soon(community, paused_timer):
     ana, failed = community["ana"], f"/run/meshd-relay-config.{NET}.failed"
     obstacle = "/etc/systemd/journald@meshd-relay.conf.d"
     ana.sh(f"meshctl relay-config && test ! -e {failed}")
