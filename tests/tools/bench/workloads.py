@@ -32,7 +32,7 @@ RELAYS = {OURS: "ana", POSTFIX: "plain", REUSING: "reuse"}
 SENDING_HOMES = {OURS: "luz", POSTFIX: "ivo", REUSING: "eva"}
 MEGABYTES, RECIPIENTS = (1, 10, 50), (10, 100)
 OUTBOUND_RECIPIENTS, OUTBOUND_MESSAGES = 50, 200
-ROUNDS = 3
+ROUNDS, ATTEMPTS = 3, 8
 SETTLE_SECONDS = 0.5  # longer than any round trip, and shorter than the two seconds that a connection is kept
 LIMITS = "message_size_limit=104857600 virtual_mailbox_limit=0"  # as on our relay
 
@@ -153,11 +153,14 @@ def outbound_routes(lab):
 
 
 def compare_outbound(lab, name, key, at_most, **workload):
-    seconds = median_seconds(lab, outbound_routes(lab), **workload)
-    if "messages" not in workload:  # for several, every contender opens more connections
+    """Measures again if Postfix's kept connections expired first, as they can with hundreds of recipients."""
+    for _ in range(ATTEMPTS):
+        seconds = median_seconds(lab, outbound_routes(lab), **workload)
         time.sleep(SETTLE_SECONDS)
-        assert peers.has_just_reused(lab[SENDING_HOMES[REUSING]]), "a new connection would flatter our time"
-    return against_best_postfix(f"Outbound: {name}", seconds, key, at_most)
+        # For several messages, every contender opens more connections.
+        if "messages" in workload or peers.has_just_reused(lab[SENDING_HOMES[REUSING]]):
+            return against_best_postfix(f"Outbound: {name}", seconds, key, at_most)
+    raise AssertionError("Postfix reused no connection, which would flatter our time")
 
 
 def outbound(lab):
