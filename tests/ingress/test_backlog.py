@@ -150,7 +150,9 @@ def test_eight_relays_share_seven_turns(home, server, load):
     """SPEC 9.4"""
     certificates = {f"r{number}": rig.Certificate(f"r{number}") for number in range(8)}
     admit(certificates)
-    load.hold_verdicts()
+    # The first verdicts are held apart, or a later message could take a permit that was meant for them.
+    first_verdicts = threading.Barrier(TURNS + 1, action=load.hold_verdicts)
+    server.replies_to[rig.CLIENT] = {".": lambda: first_verdicts.wait() >= 0 and "250 Queued"}
     relays = [
         submit(rig.Relay(certificate), name)
         for name, certificate in certificates.items()
@@ -158,7 +160,7 @@ def test_eight_relays_share_seven_turns(home, server, load):
     ]
     load.wait_for_messages(TURNS)
     assert recipients(server) == TURNS * ["r0"]
-    load.verdicts.release(TURNS)
+    first_verdicts.wait()
     load.wait_for_messages(2 * TURNS)
     assert len(set(recipients(server)[TURNS:])) == TURNS
 
